@@ -7,11 +7,10 @@ import (
 	"sync"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -21,8 +20,6 @@ import (
 // change, so they exchange addresses directly. A certificate proves who answers at an address.
 
 const (
-	methodAddresses fabric.Method = 0x0223
-
 	// How often a node that does not hear the root group looks for its peers, and how often any
 	// other looks for nodes that are down.
 	searchInterval = time.Second
@@ -103,8 +100,7 @@ func (n *Node) consider(ctx context.Context, id placement.NodeID, addr string) {
 	config.ServerName = fabric.NodeName(id)
 	probe, cancel := context.WithTimeout(ctx, presenceTimeout)
 	defer cancel()
-	reply, err := fabric.CallOpen(probe, addr, config, methodPresence, &fabric.Message{})
-	if reply.Release(); err != nil {
+	if _, err := rpc.IdentityPresence.CallAddr(probe, addr, config, nil); err != nil {
 		return
 	}
 	if _, maybeUp := n.presence(ctx, id); !maybeUp && ctx.Err() == nil {
@@ -122,13 +118,12 @@ func (n *Node) knownAddresses() *pb.Addresses {
 	return list
 }
 
-func (n *Node) serveAddresses(ctx context.Context, from fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	var caller pb.Addresses
-	if err := proto.Unmarshal(req.Head, &caller); err != nil || len(caller.Nodes) == 0 {
-		return nil, store.Errorf(store.KindInvalid, "exchange addresses", "a malformed request (%v)", err)
+func (n *Node) serveAddresses(ctx context.Context, from fabric.Peer, caller *pb.Addresses) (*pb.Addresses, error) {
+	if len(caller.Nodes) == 0 {
+		return nil, store.Errorf(store.KindInvalid, "exchange addresses", "a malformed request")
 	}
 	n.consider(ctx, from.Node, caller.Nodes[0].Addr)
-	return encode(n.knownAddresses())
+	return n.knownAddresses(), nil
 }
 
 // searchPeers exchanges addresses while this node does not hear the root group, or some node is
@@ -189,13 +184,10 @@ func (n *Node) contacts(ctx context.Context, adrift bool) (addrs []string) {
 
 // exchange tells whichever member answers at addr where this node is, and considers its addresses.
 func (n *Node) exchange(ctx context.Context, addr string) {
-	req, err := encode(&pb.Addresses{Nodes: []*pb.NodeAddress{{Node: uint32(n.id.Node), Addr: n.cfg.Advertise}}})
-	if err != nil {
-		return
-	}
+	req := &pb.Addresses{Nodes: []*pb.NodeAddress{{Node: uint32(n.id.Node), Addr: n.cfg.Advertise}}}
 	call, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
-	reply, err := fabric.CallOpen(call, addr, n.opts.Credentials.AnyMemberTLS(), methodAddresses, req)
+	theirs, err := rpc.IdentityExchangeAddresses.CallAddr(call, addr, n.opts.Credentials.AnyMemberTLS(), req)
 	if !n.fence.givenUp.survivor() { // to a survivor, a node of the other half may respond
 		n.fence.check(err)
 	}
@@ -203,11 +195,6 @@ func (n *Node) exchange(ctx context.Context, addr string) {
 		if err := n.checkPeerIsNotRestored(call, addr); err != nil && !n.expelled.Swap(true) {
 			n.fatal(err)
 		}
-		return
-	}
-	defer reply.Release()
-	var theirs pb.Addresses
-	if proto.Unmarshal(reply.Head, &theirs) != nil {
 		return
 	}
 	var probes sync.WaitGroup

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/pki"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -53,7 +54,7 @@ func callAs(ctx context.Context, id *Identity, to *Node) error {
 	}
 	config := creds.TLS()
 	config.ServerName = fabric.NodeName(to.ID())
-	reply, err := fabric.CallOpen(ctx, to.cfg.Listen, config, methodPresence, &fabric.Message{})
+	reply, err := fabric.CallOpen(ctx, to.cfg.Listen, config, rpc.IdentityPresence.Number, &fabric.Message{})
 	reply.Release()
 	return err
 }

@@ -9,8 +9,8 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
-	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // checkpointInterval is how often a node whose Raft log grows advances its counters. An image
@@ -138,7 +138,8 @@ func (n *Node) reportOutdated(ctx context.Context) bool {
 		defer cancel()
 		req := n.handshakeRequest(peer)
 		req.Outdated = true
-		return n.checkRejected(call(ctx, n.fabric, peer, methodHandshake, req, &pb.HandshakeReply{})) == nil
+		_, err := rpc.IdentityHandshake.Call(ctx, n.fabric, peer, req)
+		return n.checkRejected(err) == nil
 	})
 }
 

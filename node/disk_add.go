@@ -7,16 +7,13 @@ import (
 	"path/filepath"
 	"slices"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
-
-const methodAddDisk fabric.Method = 0x0622
 
 // CompleteConfig adds to a configuration what the node in its directory remembers: its name, its
 // zone, and the disks of [Node.AddDisk]. Without a node it changes nothing.
@@ -36,9 +33,8 @@ func CompleteConfig(cfg *config.Config) {
 // AddDisk gives a running node another disk, and returns its number. The directory must be empty,
 // or hold a disk that the node may use. The node remembers the path in its identity.
 func (n *Node) AddDisk(ctx context.Context, at placement.NodeID, d config.Disk) (placement.DiskID, error) {
-	reply := &pb.ReplaceDiskReply{}
-	err := call(ctx, n.fabric, at, methodAddDisk, &pb.AddDiskRequest{Path: d.Path, Bytes: d.Bytes, Class: d.Class}, reply)
-	return placement.DiskID(reply.Disk), err
+	reply, err := rpc.DisksAdd.Call(ctx, n.fabric, at, &pb.AddDiskRequest{Path: d.Path, Bytes: d.Bytes, Class: d.Class})
+	return placement.DiskID(reply.GetDisk()), err
 }
 
 // AddConfiguredDisks adds those of the disks that the node does not have, and returns their paths.
@@ -64,11 +60,10 @@ func (n *Node) Disks() []config.Disk {
 	return n.cfg.Disks
 }
 
-func (n *Node) serveAddDisk(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	var r pb.AddDiskRequest
-	err := proto.Unmarshal(req.Head, &r)
+func (n *Node) serveAddDisk(ctx context.Context, _ fabric.Peer, r *pb.AddDiskRequest) (*pb.ReplaceDiskReply, error) {
 	d := config.Disk{Path: filepath.Clean(r.Path), Bytes: r.Bytes, Class: r.Class}
-	if err = errors.Join(err, d.Validate()); err == nil && !filepath.IsAbs(d.Path) {
+	err := d.Validate()
+	if err == nil && !filepath.IsAbs(d.Path) {
 		err = fmt.Errorf("%q is not an absolute path", r.Path)
 	}
 	if err != nil {
@@ -78,7 +73,7 @@ func (n *Node) serveAddDisk(ctx context.Context, _ fabric.Peer, req *fabric.Mess
 	if err != nil {
 		return nil, err
 	}
-	return encode(&pb.ReplaceDiskReply{Disk: uint32(id)})
+	return &pb.ReplaceDiskReply{Disk: uint32(id)}, nil
 }
 
 // addDisk formats a path, remembers it, opens it and registers it, in this order. After a crash

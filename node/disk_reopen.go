@@ -9,20 +9,17 @@ import (
 	"syscall"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/cairn-storage/cairn/internal/diskfs"
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/node/scrub"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
-
-const methodReopenDisk fabric.Method = 0x0623
 
 const reopenOp = "reopen disk"
 
@@ -37,16 +34,11 @@ func (n *Node) ReopenDisk(ctx context.Context, at placement.NodeID, path string)
 			Err: errors.New("the node runs a release that cannot reopen disks"), Hint: "upgrade that node first",
 		}
 	}
-	reply := &pb.ReplaceDiskReply{}
-	err := call(ctx, n.fabric, at, methodReopenDisk, &pb.ReplaceDiskRequest{Path: path}, reply)
-	return placement.DiskID(reply.Disk), err
+	reply, err := rpc.DisksReopen.Call(ctx, n.fabric, at, &pb.ReplaceDiskRequest{Path: path})
+	return placement.DiskID(reply.GetDisk()), err
 }
 
-func (n *Node) serveReopenDisk(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	var r pb.ReplaceDiskRequest
-	if err := proto.Unmarshal(req.Head, &r); err != nil {
-		return nil, store.Errorf(store.KindInvalid, reopenOp, "%w", err)
-	}
+func (n *Node) serveReopenDisk(ctx context.Context, _ fabric.Peer, r *pb.ReplaceDiskRequest) (*pb.ReplaceDiskReply, error) {
 	if !n.isRegistered() {
 		return nil, &store.Error{Op: reopenOp, Kind: store.KindUnavailable, Resource: n.id.Name, Hint: "the node is still starting; see `cairn status`"}
 	}
@@ -71,7 +63,7 @@ func (n *Node) serveReopenDisk(ctx context.Context, _ fabric.Peer, req *fabric.M
 		return nil, err
 	}
 	n.log.Info("a disk is reopened, and its shards are being verified", "disk", r.Path)
-	return encode(&pb.ReplaceDiskReply{Disk: uint32(id)})
+	return &pb.ReplaceDiskReply{Disk: uint32(id)}, nil
 }
 
 // realignDisk fits a disk to the present map. It may come from the discarded half of a split, whose

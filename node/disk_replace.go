@@ -7,15 +7,12 @@ import (
 	"slices"
 	"strings"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
-
-const methodReplaceDisk fabric.Method = 0x0621
 
 // ReplaceDisk has a running node format the empty directory at one of its configured paths.
 // The disk that belonged there is marked out, which starts its rebuild; if it turns up again,
@@ -23,8 +20,7 @@ const methodReplaceDisk fabric.Method = 0x0621
 // approve is called once the path is known to be empty and the view shows that; its error ends
 // the replacement.
 func (n *Node) ReplaceDisk(ctx context.Context, at placement.NodeID, path string, approve func() error) (*pb.ReplaceDiskReply, error) {
-	reply := &pb.ReplaceDiskReply{}
-	if err := call(ctx, n.fabric, at, methodReplaceDisk, &pb.ReplaceDiskRequest{Path: path, CheckOnly: true}, reply); err != nil {
+	if _, err := rpc.DisksReplace.Call(ctx, n.fabric, at, &pb.ReplaceDiskRequest{Path: path, CheckOnly: true}); err != nil {
 		return nil, err
 	}
 	if err := n.root.Sync(ctx); err != nil {
@@ -33,15 +29,11 @@ func (n *Node) ReplaceDisk(ctx context.Context, at placement.NodeID, path string
 	if err := approve(); err != nil {
 		return nil, err
 	}
-	return reply, call(ctx, n.fabric, at, methodReplaceDisk, &pb.ReplaceDiskRequest{Path: path}, reply)
+	return rpc.DisksReplace.Call(ctx, n.fabric, at, &pb.ReplaceDiskRequest{Path: path})
 }
 
-func (n *Node) serveReplaceDisk(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
+func (n *Node) serveReplaceDisk(ctx context.Context, _ fabric.Peer, r *pb.ReplaceDiskRequest) (*pb.ReplaceDiskReply, error) {
 	const op = "replace disk"
-	var r pb.ReplaceDiskRequest
-	if err := proto.Unmarshal(req.Head, &r); err != nil {
-		return nil, store.Errorf(store.KindInvalid, op, "%w", err)
-	}
 	if !n.isRegistered() {
 		return nil, &store.Error{Op: op, Kind: store.KindUnavailable, Resource: n.id.Name, Hint: "the node is still starting; see `cairn status`"}
 	}
@@ -60,13 +52,9 @@ func (n *Node) serveReplaceDisk(ctx context.Context, _ fabric.Peer, req *fabric.
 		return nil, err
 	}
 	if err := n.checkEmpty(op, n.paths.all[i]); err != nil || r.CheckOnly {
-		return &fabric.Message{}, err
+		return &pb.ReplaceDiskReply{}, err
 	}
-	reply, err := n.replace(ctx, n.paths.all[i])
-	if err != nil {
-		return nil, err
-	}
-	return encode(reply)
+	return n.replace(ctx, n.paths.all[i])
 }
 
 // replace formats a path. After a crash behind the format, the next start registers the new

@@ -15,6 +15,7 @@ import (
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/journal"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -48,9 +49,9 @@ func (n *Node) openDisks() error {
 			n.leaveOut(p, err)
 		}
 	}
-	n.fabric.Handle(methodReplaceDisk, n.serveReplaceDisk)
-	n.fabric.Handle(methodAddDisk, n.serveAddDisk)
-	n.fabric.Handle(methodReopenDisk, n.serveReopenDisk)
+	rpc.DisksReplace.Handle(n.fabric, n.serveReplaceDisk)
+	rpc.DisksAdd.Handle(n.fabric, n.serveAddDisk)
+	rpc.DisksReopen.Handle(n.fabric, n.serveReopenDisk)
 	return nil
 }
 

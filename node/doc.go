@@ -130,6 +130,7 @@
 //	config          the settings of a node
 //	pki             the cluster CA, node certificates and join tokens
 //	fabric          the RPC transport between nodes
+//	rpc             a typed client and server for each call, generated from proto/
 //	peers           calls between service instances, over that transport
 //	clock           cluster time
 //	local           all nodes in one process, for `cairn dev`

@@ -8,11 +8,10 @@ import (
 	"slices"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -23,8 +22,8 @@ const syncTimeout = 3 * time.Second
 // guardIdentity begins to answer handshakes and to announce checkpoints.
 func (n *Node) guardIdentity(ctx context.Context) {
 	n.witness.seeds = n.seeds()
-	n.fabric.Handle(methodPresence, n.servePresence)
-	n.fabric.Handle(methodHandshake, n.serveHandshake)
+	rpc.IdentityPresence.Handle(n.fabric, n.servePresence)
+	rpc.IdentityHandshake.Handle(n.fabric, n.serveHandshake)
 	n.onClose(n.lastCheckpoint)
 	n.running.Go(func() { n.checkpoints(ctx) })
 }
@@ -146,16 +145,11 @@ func (n *Node) probeFormerAddress(ctx context.Context, addr string) error {
 	if n.opts.Credentials == nil {
 		return nil
 	}
-	head, err := proto.Marshal(n.handshakeRequest(n.id.Node))
-	if err != nil {
-		return err
-	}
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
 	tls := n.opts.Credentials.TLS()
 	tls.ServerName = fabric.NodeName(n.id.Node)
-	reply, err := fabric.CallOpen(ctx, addr, tls, methodHandshake, &fabric.Message{Head: head})
-	reply.Release()
+	_, err := rpc.IdentityHandshake.CallAddr(ctx, addr, tls, n.handshakeRequest(n.id.Node))
 	if err != nil && store.ReasonOf(err) == reasonDuplicate {
 		return n.checkRejected(err)
 	}

@@ -9,10 +9,9 @@ import (
 	"sync"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -24,8 +23,6 @@ import (
 // one is to go on, so both keep serving and report it.
 
 const (
-	methodGivenUp fabric.Method = 0x0236
-
 	// The survivors call every minNotice at first. The interval grows to maxNotice within an hour.
 	minNotice = 2 * time.Second
 	maxNotice = time.Minute
@@ -145,13 +142,8 @@ func (n *Node) notifyGivenUp(ctx context.Context) {
 func (n *Node) notify(ctx context.Context, id placement.NodeID, addr string) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
-	reply, err := n.callPastFence(ctx, id, addr)
+	removed, err := n.callPastFence(ctx, id, addr)
 	if err != nil {
-		return
-	}
-	defer reply.Release()
-	var removed pb.LostNodes
-	if proto.Unmarshal(reply.Head, &removed) != nil {
 		return
 	}
 	if slices.Contains(removed.Nodes, uint32(n.id.Node)) {
@@ -165,26 +157,26 @@ func (n *Node) notify(ctx context.Context, id placement.NodeID, addr string) {
 }
 
 // callPastFence keeps no connection, which would be redialed every second.
-func (n *Node) callPastFence(ctx context.Context, id placement.NodeID, addr string) (*fabric.Message, error) {
+func (n *Node) callPastFence(ctx context.Context, id placement.NodeID, addr string) (*pb.LostNodes, error) {
 	if n.opts.Credentials == nil {
-		return n.opts.Fabric.Call(ctx, id, methodGivenUp, &fabric.Message{})
+		return rpc.IdentityGivenUp.Call(ctx, n.opts.Fabric, id, nil)
 	}
 	config := n.opts.Credentials.TLS()
 	config.ServerName = fabric.NodeName(id)
-	return fabric.CallOpen(ctx, addr, config, methodGivenUp, &fabric.Message{})
+	return rpc.IdentityGivenUp.CallAddr(ctx, addr, config, nil)
 }
 
 // serveGivenUp responds with the caller's number if this node has removed it too. Otherwise it
 // responds once this node has durably stopped.
-func (n *Node) serveGivenUp(_ context.Context, from fabric.Peer, _ *fabric.Message) (*fabric.Message, error) {
+func (n *Node) serveGivenUp(_ context.Context, from fabric.Peer, _ *pb.Empty) (*pb.LostNodes, error) {
 	if n.fence.blocks(from.Node) && !n.expelled.Load() {
 		n.noteSplit(from.Node)
-		return encode(&pb.LostNodes{Nodes: []uint32{uint32(from.Node)}})
+		return &pb.LostNodes{Nodes: []uint32{uint32(from.Node)}}, nil
 	}
 	if n.expel(true); !n.fence.blocks(n.id.Node) {
 		return nil, store.Errorf(store.KindUnavailable, "stop node", "it has not recorded its removal yet")
 	}
-	return &fabric.Message{}, nil
+	return &pb.LostNodes{}, nil
 }
 
 // noteSplit durably records that a removed node runs in a cluster of its own.

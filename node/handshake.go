@@ -10,18 +10,15 @@ import (
 	"math"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
 
 const (
-	methodHandshake fabric.Method = 0x0222
-
 	// handshakeTimeout leaves the peer time to ask who else runs as this node, and to sync.
 	handshakeTimeout = 2*presenceTimeout + time.Second
 
@@ -53,7 +50,7 @@ func (g raftGate) Call(ctx context.Context, to placement.NodeID, m fabric.Method
 	}
 	stamp := n.witness.run + uint64(n.fence.history.current())
 	head := binary.BigEndian.AppendUint64(make([]byte, 0, runSize+len(req.Head)), stamp)
-	req = &fabric.Message{Head: append(head, req.Head...), Body: req.Body, Idempotent: req.Idempotent}
+	req = &fabric.Message{Head: append(head, req.Head...), Body: req.Body, PlainStream: req.PlainStream}
 	if n.witness.trustedRun(to) != 0 {
 		if reply, err := g.Fabric.Call(ctx, to, m, req); err == nil || store.ReasonOf(err) != reasonHandshake {
 			return reply, err
@@ -107,10 +104,11 @@ func (n *Node) handshakeRequest(peer placement.NodeID) *pb.HandshakeRequest {
 // handshake exchanges counters with a peer. With verify the peer also checks this node's
 // incarnation against the root group, which takes a quorum.
 func (n *Node) handshake(ctx context.Context, peer placement.NodeID, verify bool) error {
-	req, reply := n.handshakeRequest(peer), &pb.HandshakeReply{}
+	req := n.handshakeRequest(peer)
 	req.Verify = verify && len(n.id.Former) == 0 // a new incarnation is not in the row yet
-	if err := n.checkRejected(call(ctx, n.fabric, peer, methodHandshake, req, reply)); err != nil {
-		return err
+	reply, err := rpc.IdentityHandshake.Call(ctx, n.fabric, peer, req)
+	if err != nil {
+		return n.checkRejected(err)
 	}
 	if reply.Superseded || !n.witness.meet(peer, n.incarnation, reply.State) {
 		n.markOutdated()
@@ -128,16 +126,15 @@ func (n *Node) checkRejected(err error) error {
 	return err
 }
 
-func (n *Node) serveHandshake(ctx context.Context, from fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	var r pb.HandshakeRequest
-	if err := proto.Unmarshal(req.Head, &r); err != nil || r.GetState().GetRun() == 0 {
-		return nil, store.Errorf(store.KindInvalid, "handshake", "a malformed request (%v)", err)
+func (n *Node) serveHandshake(ctx context.Context, from fabric.Peer, r *pb.HandshakeRequest) (*pb.HandshakeReply, error) {
+	if r.GetState().GetRun() == 0 {
+		return nil, store.Errorf(store.KindInvalid, "handshake", "a malformed request")
 	}
 	if n.excluded() {
 		return nil, errExcluded
 	}
 	if r.State.Run != n.witness.trustedRun(from.Node) {
-		if err := n.checkOnlyProcess(ctx, from.Node, &r); err != nil {
+		if err := n.checkOnlyProcess(ctx, from.Node, r); err != nil {
 			return nil, err
 		}
 	}
@@ -147,15 +144,15 @@ func (n *Node) serveHandshake(ctx context.Context, from fabric.Peer, req *fabric
 			Action: "StartNode", Node: name, Addr: r.Addr,
 			Err: conflict("start node", fmt.Errorf("node %s was started from an old disk image; it does not vote until it has copied its metadata again", name), ""),
 		})
-		return &fabric.Message{}, nil
+		return &pb.HandshakeReply{}, nil
 	}
 	if !n.witness.meet(from.Node, n.incarnation, r.State) {
 		n.markOutdated()
 		return nil, errExcluded
 	}
-	return encode(&pb.HandshakeReply{
+	return &pb.HandshakeReply{
 		State: n.witness.stateFor(from.Node, n.incarnation), Superseded: r.Verify && n.superseded(ctx, from.Node, r.State.Incarnation),
-	})
+	}, nil
 }
 
 // checkOnlyProcess rejects a caller if another process answers at its node's registered address.

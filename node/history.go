@@ -9,6 +9,7 @@ import (
 
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -64,8 +65,8 @@ func (h *history) admits(peer placement.NodeID, m fabric.Method, req *fabric.Mes
 	if peer == 0 || uint64(peer) >= era.First() || h.view.Load().Node(peer) != nil {
 		return nil
 	}
-	open := []fabric.Method{root.MethodWatch, root.MethodReadNames, methodHandshake, methodAddresses}
-	if slices.Contains(open, m) || m == root.MethodPropose && root.Registers(req, peer) {
+	open := []fabric.Method{rpc.RootWatch.Number, rpc.RootReadNames.Number, rpc.IdentityHandshake.Number, rpc.IdentityExchangeAddresses.Number}
+	if slices.Contains(open, m) || m == rpc.RootPropose.Number && root.Registers(req, peer) {
 		return nil
 	}
 	return h.rejection()

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/internal/version"
@@ -14,13 +12,11 @@ import (
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
-
-// MethodJoin admits a node with a token. It needs no certificate.
-const MethodJoin fabric.Method = 0x0205
 
 // caLabel names the CA's key among the sealed secrets.
 const caLabel = "cluster CA key"
@@ -40,18 +36,14 @@ func Join(ctx context.Context, cfg *config.Config, token string, rootKeys ...str
 		return err
 	}
 	req.RootKeys = rootKeys
-	head, err := proto.Marshal(req)
-	if err != nil {
-		return err
-	}
 	var last error
 	for _, addr := range t.Addrs {
-		msg, err := fabric.CallOpen(ctx, addr, t.TLS(), MethodJoin, &fabric.Message{Head: head})
+		reply, err := rpc.IdentityJoin.CallAddr(ctx, addr, t.TLS(), req)
 		if err != nil {
 			last = fmt.Errorf("ask %s: %w", addr, err)
 			continue
 		}
-		return id.accept(cfg, msg.Head)
+		return id.accept(cfg, reply)
 	}
 	return last
 }
@@ -67,11 +59,7 @@ func (n *Node) Invite(ctx context.Context, cfg *config.Config) error {
 	if err != nil {
 		return err
 	}
-	raw, err := proto.Marshal(reply)
-	if err != nil {
-		return err
-	}
-	return id.accept(cfg, raw)
+	return id.accept(cfg, reply)
 }
 
 // newJoin mints an incarnation and a key pair, and the request that carries
@@ -94,11 +82,7 @@ func newJoin(cfg *config.Config, token string) (*pb.JoinRequest, *Identity, erro
 }
 
 // accept completes and saves the identity with what the member answered.
-func (id *Identity) accept(cfg *config.Config, raw []byte) error {
-	var r pb.JoinReply
-	if err := proto.Unmarshal(raw, &r); err != nil {
-		return fmt.Errorf("join: reply: %w", err)
-	}
+func (id *Identity) accept(cfg *config.Config, r *pb.JoinReply) error {
 	id.Cluster, id.Node = r.Registered.GetClusterId(), placement.NodeID(r.Registered.GetNode())
 	id.CACert, id.Cert, id.ClusterKey = string(r.CaCert), string(r.NodeCert), r.ClusterKey
 	id.ClusterVersion, id.ClusterRelease, id.AdminTLS = r.ClusterVersion, r.ClusterRelease, r.AdminTls
@@ -110,25 +94,14 @@ func (id *Identity) accept(cfg *config.Config, raw []byte) error {
 	return id.Save(cfg.Dir)
 }
 
-// openFabric is a fabric with methods that callers without a certificate may use.
-type openFabric interface {
-	HandleOpen(fabric.Method, fabric.Handler)
-}
-
 // serveJoins lets nodes in that have no certificate yet, where the fabric has a
 // door for them; nodes of one process are invited without.
 func (n *Node) serveJoins() {
-	if f, ok := n.opts.Fabric.(openFabric); ok {
-		f.HandleOpen(MethodJoin, n.serveJoin)
-	}
+	rpc.IdentityJoin.HandleOpen(n.opts.Fabric, n.serveJoin)
 }
 
 // serveJoin lets a node in that has a token.
-func (n *Node) serveJoin(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	var r pb.JoinRequest
-	if err := proto.Unmarshal(req.Head, &r); err != nil {
-		return nil, store.Errorf(store.KindInvalid, "join", "%w", err)
-	}
+func (n *Node) serveJoin(ctx context.Context, _ fabric.Peer, r *pb.JoinRequest) (*pb.JoinReply, error) {
 	t, err := pki.ParseToken(r.Token)
 	if err == nil {
 		err = t.Verify(n.clusterKey(), clustertime.Now())
@@ -136,12 +109,7 @@ func (n *Node) serveJoin(ctx context.Context, _ fabric.Peer, req *fabric.Message
 	if err != nil {
 		return nil, &store.Error{Op: "join", Kind: store.KindDenied, Err: err}
 	}
-	reply, err := n.admit(ctx, &r, &t)
-	if err != nil {
-		return nil, err
-	}
-	head, err := proto.Marshal(reply)
-	return &fabric.Message{Head: head}, err
+	return n.admit(ctx, r, &t)
 }
 
 // admit registers a node and signs its certificate. token is nil for a node of this process.

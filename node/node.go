@@ -32,6 +32,7 @@ import (
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/node/recovery"
 	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/node/scrub"
 	"github.com/cairn-storage/cairn/node/space"
 	"github.com/cairn-storage/cairn/node/worker"
@@ -189,7 +190,7 @@ func (n *Node) open(ctx context.Context) error {
 	n.serveReport(ctx)
 	n.serveJoins()
 	n.guardIdentity(ctx)
-	n.fabric.Handle(MethodRenew, n.serveRenewal)
+	rpc.IdentityRenew.Handle(n.fabric, n.serveRenewal)
 	n.serveRecovery(ctx)
 	n.running.Go(func() { n.followMap(ctx) })
 	n.running.Go(func() { n.saveAccess(ctx) })
@@ -204,7 +205,7 @@ func (n *Node) open(ctx context.Context) error {
 	if n.opts.Credentials != nil {
 		n.publishCA()
 		n.running.Go(func() { n.renewCertificates(ctx) })
-		n.fabric.Handle(methodAddresses, n.serveAddresses)
+		rpc.IdentityExchangeAddresses.Handle(n.fabric, n.serveAddresses)
 		n.running.Go(func() { n.searchPeers(ctx) })
 	}
 	return nil

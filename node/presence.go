@@ -8,26 +8,25 @@ import (
 
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
 
 const (
-	methodPresence fabric.Method = 0x0221
-
 	// presenceTimeout is how long a node has to say that it runs.
 	presenceTimeout = 2 * time.Second
 	// livenessValid is how long the root leader's last word on a node counts.
 	livenessValid = 5 * time.Second
 )
 
-func (n *Node) servePresence(context.Context, fabric.Peer, *fabric.Message) (*fabric.Message, error) {
+func (n *Node) servePresence(context.Context, fabric.Peer, *pb.Empty) (*pb.PresenceReply, error) {
 	reply := &pb.PresenceReply{Run: n.witness.run}
 	for id := range n.data.ByID() {
 		reply.Disks = append(reply.Disks, uint32(id))
 	}
-	return encode(reply)
+	return reply, nil
 }
 
 // presence asks who runs at the registered address of a node. Without an answer, maybeUp says
@@ -36,8 +35,7 @@ func (n *Node) servePresence(context.Context, fabric.Peer, *fabric.Message) (*fa
 func (n *Node) presence(ctx context.Context, id placement.NodeID) (answer *pb.PresenceReply, maybeUp bool) {
 	ctx, cancel := context.WithTimeout(ctx, presenceTimeout)
 	defer cancel()
-	answer = &pb.PresenceReply{}
-	err := call(ctx, n.fabric, id, methodPresence, &pb.PresenceReply{}, answer)
+	answer, err := rpc.IdentityPresence.Call(ctx, n.fabric, id, nil)
 	if err == nil {
 		return answer, true
 	}

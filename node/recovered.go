@@ -13,6 +13,7 @@ import (
 	"github.com/cairn-storage/cairn/node/journal"
 	"github.com/cairn-storage/cairn/node/recovery"
 	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/node/rpc"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -27,14 +28,12 @@ func (n *Node) serveRecovery(ctx context.Context) {
 		Machines: n.opts.Machines, Journals: journal.NewClient(n.fabric, n.root.View(), n.root.Live()),
 		SavedKeys: root.ServeSavedKeys(n.root, n.rootServer, filepath.Join(n.cfg.Dir, savedKeysFile)),
 	}.Serve()
-	n.opts.Fabric.Handle(methodGivenUp, n.serveGivenUp)
+	rpc.IdentityGivenUp.Handle(n.opts.Fabric, n.serveGivenUp)
 	n.running.Go(func() { n.notifyGivenUp(ctx) })
 	n.running.Go(func() { n.followSightings(ctx) })
 	n.running.Go(func() { n.mustStart(ctx, n.followGenerations) })
 	n.running.Go(func() { n.mustStart(ctx, n.watchRestoredDisks) })
-	if f, ok := n.opts.Fabric.(openFabric); ok {
-		f.HandleOpen(methodGeneration, n.serveGeneration)
-	}
+	rpc.IdentityGeneration.HandleOpen(n.opts.Fabric, n.serveGeneration)
 }
 
 // beginEra records a generation, unless that is 0. The logs are about to get commands of cluster

@@ -5,19 +5,15 @@ import (
 	"time"
 
 	"golang.org/x/time/rate"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/pki"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
-
-// MethodRenew asks a member for a new certificate; the caller's present one says
-// for whom. Nodes of release 0.2.0 call it.
-const MethodRenew fabric.Method = 0x0207
 
 // How often a node looks whether its certificate is to be renewed, and how long it waits
 // after a failure while the certificate is still valid.
@@ -28,9 +24,7 @@ const (
 
 // renewCertificates replaces the node's certificate whenever that is due; see [pki.Credentials.Due].
 func (n *Node) renewCertificates(ctx context.Context) {
-	if f, ok := n.opts.Fabric.(openFabric); ok {
-		f.HandleOpen(methodRenewLapsed, n.serveLapsedRenewal)
-	}
+	rpc.IdentityRenewLapsed.HandleOpen(n.opts.Fabric, n.serveLapsedRenewal)
 	creds, failures := n.opts.Credentials, rate.Sometimes{Interval: renewPause}
 	var next time.Time
 	for ; ctx.Err() == nil; retry.Sleep(ctx, renewInterval) {
@@ -113,15 +107,11 @@ func (n *Node) Credentials() (*pki.Credentials, error) {
 
 // serveRenewal signs the caller's key for the node that its connection proved it
 // to be. A node that is not in the map gets nothing.
-func (n *Node) serveRenewal(_ context.Context, from fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	var r pb.RenewRequest
-	if err := proto.Unmarshal(req.Head, &r); err != nil {
-		return nil, store.Errorf(store.KindInvalid, "renew certificate", "%w", err)
-	}
+func (n *Node) serveRenewal(_ context.Context, from fabric.Peer, r *pb.RenewRequest) (*pb.RenewReply, error) {
 	return n.renewalFor(from.Node, r.PublicKey)
 }
 
-func (n *Node) renewalFor(node placement.NodeID, public []byte) (*fabric.Message, error) {
+func (n *Node) renewalFor(node placement.NodeID, public []byte) (*pb.RenewReply, error) {
 	if n.root.View().Node(node) == nil {
 		return nil, store.Errorf(store.KindDenied, "renew certificate", "node %d is not in the map", node)
 	}
@@ -129,8 +119,7 @@ func (n *Node) renewalFor(node placement.NodeID, public []byte) (*fabric.Message
 	if err != nil {
 		return nil, err
 	}
-	head, err := proto.Marshal(&pb.RenewReply{NodeCert: cert})
-	return &fabric.Message{Head: head}, err
+	return &pb.RenewReply{NodeCert: cert}, nil
 }
 
 // sign makes a node's certificate with the CA's key, which any member can unseal.

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/fabric"
@@ -78,9 +77,7 @@ func TestOnlyTheHolderOfALapsedCertificateRenewsIt(t *testing.T) {
 		r.LapsedCert, r.Signature, err = creds.SignRenewal(r.PublicKey)
 		require.NoError(t, err)
 		change(r)
-		head, err := proto.Marshal(r)
-		require.NoError(t, err)
-		_, err = c.nodes[0].serveLapsedRenewal(t.Context(), fabric.Peer{}, &fabric.Message{Head: head})
+		_, err = c.nodes[0].serveLapsedRenewal(t.Context(), fabric.Peer{}, r)
 		return err
 	}
 	unchanged := func(*pb.RenewRequest) {}

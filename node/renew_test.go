@@ -16,6 +16,7 @@ import (
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/pki"
+	"github.com/cairn-storage/cairn/node/rpc"
 )
 
 // Two processes renew their certificates when two thirds of their life are over,
@@ -48,7 +49,7 @@ func TestCertificatesAreRenewed(t *testing.T) {
 	stopB()
 	b, f, _ := serve(t, two, clock)
 	await(t, b.Ready())
-	_, err = f.Call(ctx, a.ID(), MethodRenew, &fabric.Message{})
+	_, err = f.Call(ctx, a.ID(), rpc.IdentityRenew.Number, &fabric.Message{})
 	require.ErrorContains(t, err, "public key", "it is let in, and refused only a request without a key")
 }
 

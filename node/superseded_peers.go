@@ -12,16 +12,13 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/store"
 )
 
 // A restored cluster has a new CA but the old cluster key. A node that finds an unknown CA at the
 // address of a peer asks for the generation there, and the key proves the reply. Restored nodes never
 // call old ones: a rehearsal of a restore on other hosts must not stop the real cluster.
-
-// methodGeneration needs cluster version 4, and no certificate. The request is a nonce, and the
-// reply is u8 generation | HMAC-SHA256.
-const methodGeneration fabric.Method = 0x0239
 
 // generationProof is the reply of the node at an address.
 func (n *Node) generationProof(era store.Era, addr string, nonce []byte) []byte {
@@ -32,11 +29,11 @@ func (n *Node) generationProof(era store.Era, addr string, nonce []byte) []byte 
 
 // serveGeneration responds once a majority has registered this node. So one node that was restored
 // by mistake does not stop the others.
-func (n *Node) serveGeneration(_ context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
+func (n *Node) serveGeneration(_ context.Context, _ fabric.Peer, nonce []byte) ([]byte, error) {
 	if !n.isRegistered() || n.ClusterVersion() < version.V4 {
 		return nil, store.Errorf(store.KindUnavailable, "read generation", "this node is starting, or its upgrade is not finalized")
 	}
-	return &fabric.Message{Head: n.generationProof(store.Era(n.root.View().Cluster().Era), n.cfg.Advertise, req.Head)}, nil
+	return n.generationProof(store.Era(n.root.View().Cluster().Era), n.cfg.Advertise, nonce), nil
 }
 
 // checkPeerIsNotRestored fails if the node at an address runs in a later restore of this cluster.
@@ -46,13 +43,12 @@ func (n *Node) checkPeerIsNotRestored(ctx context.Context, addr string) error {
 		return nil
 	}
 	nonce := []byte(rand.Text())
-	reply, err := fabric.CallOpen(ctx, addr, n.otherCATLS(), methodGeneration, &fabric.Message{Head: nonce})
-	defer reply.Release()
-	if err != nil || len(reply.Head) == 0 {
+	reply, err := rpc.IdentityGeneration.CallAddr(ctx, addr, n.otherCATLS(), nonce)
+	if err != nil || len(reply) == 0 {
 		return nil
 	}
-	era := store.Era(reply.Head[0])
-	if era <= n.knownEra() || !hmac.Equal(reply.Head, n.generationProof(era, addr, nonce)) {
+	era := store.Era(reply[0])
+	if era <= n.knownEra() || !hmac.Equal(reply, n.generationProof(era, addr, nonce)) {
 		return nil
 	}
 	return n.supersededError("the node at "+addr, era)

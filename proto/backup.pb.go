@@ -186,6 +186,7 @@ var File_backup_proto protoreflect.FileDescriptor
 const file_backup_proto_rawDesc = "" +
 	"\n" +
 	"\fbackup.proto\x12\x05cairn\x1a\n" +
+	"call.proto\x1a\n" +
 	"root.proto\"H\n" +
 	"\n" +
 	"BackupCall\x12\x14\n" +
@@ -198,7 +199,11 @@ const file_backup_proto_rawDesc = "" +
 	"BackupPage\x12\x1e\n" +
 	"\x04rows\x18\x01 \x03(\v2\n" +
 	".cairn.RowR\x04rows\x12\x12\n" +
-	"\x04more\x18\x02 \x01(\bR\x04moreB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
+	"\x04more\x18\x02 \x01(\bR\x04more2\xbb\x01\n" +
+	"\x06Backup\x128\n" +
+	"\x03Pin\x12\x11.cairn.BackupCall\x1a\x13.cairn.BackupPinned\"\t\x82\xb5\x18\x05\b\x91\x06(\x02\x129\n" +
+	"\x04Read\x12\x11.cairn.BackupCall\x1a\x11.cairn.BackupPage\"\v\x82\xb5\x18\a\b\x92\x06\x10\x01(\x02\x12<\n" +
+	"\aRelease\x12\x11.cairn.BackupCall\x1a\x11.cairn.BackupCall\"\v\x82\xb5\x18\a\b\x93\x06\x10\x01(\x02B&Z$github.com/cairn-storage/cairn/protob\x06proto3"
 
 var (
 	file_backup_proto_rawDescOnce sync.Once
@@ -221,8 +226,14 @@ var file_backup_proto_goTypes = []any{
 }
 var file_backup_proto_depIdxs = []int32{
 	3, // 0: cairn.BackupPage.rows:type_name -> cairn.Row
-	1, // [1:1] is the sub-list for method output_type
-	1, // [1:1] is the sub-list for method input_type
+	0, // 1: cairn.Backup.Pin:input_type -> cairn.BackupCall
+	0, // 2: cairn.Backup.Read:input_type -> cairn.BackupCall
+	0, // 3: cairn.Backup.Release:input_type -> cairn.BackupCall
+	1, // 4: cairn.Backup.Pin:output_type -> cairn.BackupPinned
+	2, // 5: cairn.Backup.Read:output_type -> cairn.BackupPage
+	0, // 6: cairn.Backup.Release:output_type -> cairn.BackupCall
+	4, // [4:7] is the sub-list for method output_type
+	1, // [1:4] is the sub-list for method input_type
 	1, // [1:1] is the sub-list for extension type_name
 	1, // [1:1] is the sub-list for extension extendee
 	0, // [0:1] is the sub-list for field type_name
@@ -233,6 +244,7 @@ func file_backup_proto_init() {
 	if File_backup_proto != nil {
 		return
 	}
+	file_call_proto_init()
 	file_root_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -242,7 +254,7 @@ func file_backup_proto_init() {
 			NumEnums:      0,
 			NumMessages:   3,
 			NumExtensions: 0,
-			NumServices:   0,
+			NumServices:   1,
 		},
 		GoTypes:           file_backup_proto_goTypes,
 		DependencyIndexes: file_backup_proto_depIdxs,

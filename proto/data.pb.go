@@ -728,7 +728,8 @@ var File_data_proto protoreflect.FileDescriptor
 const file_data_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
-	"data.proto\x12\x05cairn\"\xe4\x01\n" +
+	"data.proto\x12\x05cairn\x1a\n" +
+	"call.proto\"\xe4\x01\n" +
 	"\x11WriteShardRequest\x12\x12\n" +
 	"\x04disk\x18\x01 \x01(\rR\x04disk\x12\x10\n" +
 	"\x03gen\x18\x02 \x01(\rR\x03gen\x12\x12\n" +
@@ -778,7 +779,17 @@ const file_data_proto_rawDesc = "" +
 	"\x04disk\x18\x01 \x01(\rR\x04disk\x12\x0e\n" +
 	"\x02pg\x18\x02 \x01(\rR\x02pg\"#\n" +
 	"\vDigestReply\x12\x14\n" +
-	"\x05hours\x18\x01 \x01(\fR\x05hoursB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
+	"\x05hours\x18\x01 \x01(\fR\x05hours2\xdd\x04\n" +
+	"\x04Data\x12>\n" +
+	"\x05Write\x12\x18.cairn.WriteShardRequest\x1a\f.cairn.Empty\"\r\x82\xb5\x18\t\b\x81\b\x10\x01\x18\x01 \x01\x12E\n" +
+	"\fWriteReserve\x12\x18.cairn.WriteShardRequest\x1a\f.cairn.Empty\"\r\x82\xb5\x18\t\b\x90\b\x10\x01\x18\x01 \x01\x12E\n" +
+	"\x04Read\x12\x17.cairn.ReadShardRequest\x1a\x15.cairn.ReadShardReply\"\r\x82\xb5\x18\t\b\x82\b\x10\x01\x18\x01(\x01\x12M\n" +
+	"\bDescribe\x12\x1b.cairn.DescribeShardRequest\x1a\x19.cairn.DescribeShardReply\"\t\x82\xb5\x18\x05\b\x83\b\x10\x01\x12:\n" +
+	"\x06Delete\x12\x19.cairn.DeleteBlobsRequest\x1a\f.cairn.Empty\"\a\x82\xb5\x18\x03\b\x84\b\x12A\n" +
+	"\rDropTombstone\x12\x19.cairn.DeleteBlobsRequest\x1a\f.cairn.Empty\"\a\x82\xb5\x18\x03\b\x88\b\x125\n" +
+	"\x05Fence\x12\x13.cairn.FenceRequest\x1a\f.cairn.Empty\"\t\x82\xb5\x18\x05\b\x85\b\x10\x01\x12C\n" +
+	"\x04List\x12\x18.cairn.ListShardsRequest\x1a\x16.cairn.ListShardsReply\"\t\x82\xb5\x18\x05\b\x86\b\x10\x01\x12=\n" +
+	"\x06Digest\x12\x14.cairn.DigestRequest\x1a\x12.cairn.DigestReply\"\t\x82\xb5\x18\x05\b\x87\b\x10\x01B&Z$github.com/cairn-storage/cairn/protob\x06proto3"
 
 var (
 	file_data_proto_rawDescOnce sync.Once
@@ -805,13 +816,32 @@ var file_data_proto_goTypes = []any{
 	(*ListShardsReply)(nil),      // 8: cairn.ListShardsReply
 	(*DigestRequest)(nil),        // 9: cairn.DigestRequest
 	(*DigestReply)(nil),          // 10: cairn.DigestReply
+	(*Empty)(nil),                // 11: cairn.Empty
 }
 var file_data_proto_depIdxs = []int32{
-	0, // [0:0] is the sub-list for method output_type
-	0, // [0:0] is the sub-list for method input_type
-	0, // [0:0] is the sub-list for extension type_name
-	0, // [0:0] is the sub-list for extension extendee
-	0, // [0:0] is the sub-list for field type_name
+	0,  // 0: cairn.Data.Write:input_type -> cairn.WriteShardRequest
+	0,  // 1: cairn.Data.WriteReserve:input_type -> cairn.WriteShardRequest
+	1,  // 2: cairn.Data.Read:input_type -> cairn.ReadShardRequest
+	3,  // 3: cairn.Data.Describe:input_type -> cairn.DescribeShardRequest
+	5,  // 4: cairn.Data.Delete:input_type -> cairn.DeleteBlobsRequest
+	5,  // 5: cairn.Data.DropTombstone:input_type -> cairn.DeleteBlobsRequest
+	6,  // 6: cairn.Data.Fence:input_type -> cairn.FenceRequest
+	7,  // 7: cairn.Data.List:input_type -> cairn.ListShardsRequest
+	9,  // 8: cairn.Data.Digest:input_type -> cairn.DigestRequest
+	11, // 9: cairn.Data.Write:output_type -> cairn.Empty
+	11, // 10: cairn.Data.WriteReserve:output_type -> cairn.Empty
+	2,  // 11: cairn.Data.Read:output_type -> cairn.ReadShardReply
+	4,  // 12: cairn.Data.Describe:output_type -> cairn.DescribeShardReply
+	11, // 13: cairn.Data.Delete:output_type -> cairn.Empty
+	11, // 14: cairn.Data.DropTombstone:output_type -> cairn.Empty
+	11, // 15: cairn.Data.Fence:output_type -> cairn.Empty
+	8,  // 16: cairn.Data.List:output_type -> cairn.ListShardsReply
+	10, // 17: cairn.Data.Digest:output_type -> cairn.DigestReply
+	9,  // [9:18] is the sub-list for method output_type
+	0,  // [0:9] is the sub-list for method input_type
+	0,  // [0:0] is the sub-list for extension type_name
+	0,  // [0:0] is the sub-list for extension extendee
+	0,  // [0:0] is the sub-list for field type_name
 }
 
 func init() { file_data_proto_init() }
@@ -819,6 +849,7 @@ func file_data_proto_init() {
 	if File_data_proto != nil {
 		return
 	}
+	file_call_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
@@ -827,7 +858,7 @@ func file_data_proto_init() {
 			NumEnums:      0,
 			NumMessages:   11,
 			NumExtensions: 0,
-			NumServices:   0,
+			NumServices:   1,
 		},
 		GoTypes:           file_data_proto_goTypes,
 		DependencyIndexes: file_data_proto_depIdxs,

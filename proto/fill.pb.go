@@ -185,7 +185,8 @@ var File_fill_proto protoreflect.FileDescriptor
 const file_fill_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
-	"fill.proto\x12\x05cairn\"Q\n" +
+	"fill.proto\x12\x05cairn\x1a\n" +
+	"call.proto\"Q\n" +
 	"\rRepairRequest\x12(\n" +
 	"\x06shards\x18\x01 \x03(\v2\x10.cairn.ShardNameR\x06shards\x12\x16\n" +
 	"\x06urgent\x18\x02 \x01(\bR\x06urgent\"5\n" +
@@ -195,7 +196,9 @@ const file_fill_proto_rawDesc = "" +
 	"\vRepairReply\x12\x12\n" +
 	"\x04done\x18\x01 \x03(\bR\x04done\x12\x1d\n" +
 	"\n" +
-	"last_error\x18\x02 \x01(\tR\tlastErrorB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
+	"last_error\x18\x02 \x01(\tR\tlastError2C\n" +
+	"\x04Fill\x12;\n" +
+	"\x06Repair\x12\x14.cairn.RepairRequest\x1a\x12.cairn.RepairReply\"\a\x82\xb5\x18\x03\b\x80\tB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
 
 var (
 	file_fill_proto_rawDescOnce sync.Once
@@ -217,8 +220,10 @@ var file_fill_proto_goTypes = []any{
 }
 var file_fill_proto_depIdxs = []int32{
 	1, // 0: cairn.RepairRequest.shards:type_name -> cairn.ShardName
-	1, // [1:1] is the sub-list for method output_type
-	1, // [1:1] is the sub-list for method input_type
+	0, // 1: cairn.Fill.Repair:input_type -> cairn.RepairRequest
+	2, // 2: cairn.Fill.Repair:output_type -> cairn.RepairReply
+	2, // [2:3] is the sub-list for method output_type
+	1, // [1:2] is the sub-list for method input_type
 	1, // [1:1] is the sub-list for extension type_name
 	1, // [1:1] is the sub-list for extension extendee
 	0, // [0:1] is the sub-list for field type_name
@@ -229,6 +234,7 @@ func file_fill_proto_init() {
 	if File_fill_proto != nil {
 		return
 	}
+	file_call_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
@@ -237,7 +243,7 @@ func file_fill_proto_init() {
 			NumEnums:      0,
 			NumMessages:   3,
 			NumExtensions: 0,
-			NumServices:   0,
+			NumServices:   1,
 		},
 		GoTypes:           file_fill_proto_goTypes,
 		DependencyIndexes: file_fill_proto_depIdxs,

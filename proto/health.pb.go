@@ -23,42 +23,6 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-type ReportRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ReportRequest) Reset() {
-	*x = ReportRequest{}
-	mi := &file_health_proto_msgTypes[0]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ReportRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ReportRequest) ProtoMessage() {}
-
-func (x *ReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[0]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ReportRequest.ProtoReflect.Descriptor instead.
-func (*ReportRequest) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{0}
-}
-
 // ReportReply is one node's account of itself. Nothing in it is an opinion about
 // another node.
 type ReportReply struct {
@@ -98,7 +62,7 @@ type ReportReply struct {
 
 func (x *ReportReply) Reset() {
 	*x = ReportReply{}
-	mi := &file_health_proto_msgTypes[1]
+	mi := &file_health_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -110,7 +74,7 @@ func (x *ReportReply) String() string {
 func (*ReportReply) ProtoMessage() {}
 
 func (x *ReportReply) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[1]
+	mi := &file_health_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -123,7 +87,7 @@ func (x *ReportReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportReply.ProtoReflect.Descriptor instead.
 func (*ReportReply) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{1}
+	return file_health_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *ReportReply) GetNode() uint32 {
@@ -343,7 +307,7 @@ type ListenerReport struct {
 
 func (x *ListenerReport) Reset() {
 	*x = ListenerReport{}
-	mi := &file_health_proto_msgTypes[2]
+	mi := &file_health_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -355,7 +319,7 @@ func (x *ListenerReport) String() string {
 func (*ListenerReport) ProtoMessage() {}
 
 func (x *ListenerReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[2]
+	mi := &file_health_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -368,7 +332,7 @@ func (x *ListenerReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListenerReport.ProtoReflect.Descriptor instead.
 func (*ListenerReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{2}
+	return file_health_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *ListenerReport) GetName() string {
@@ -417,7 +381,7 @@ type RootKeyReport struct {
 
 func (x *RootKeyReport) Reset() {
 	*x = RootKeyReport{}
-	mi := &file_health_proto_msgTypes[3]
+	mi := &file_health_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -429,7 +393,7 @@ func (x *RootKeyReport) String() string {
 func (*RootKeyReport) ProtoMessage() {}
 
 func (x *RootKeyReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[3]
+	mi := &file_health_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -442,7 +406,7 @@ func (x *RootKeyReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RootKeyReport.ProtoReflect.Descriptor instead.
 func (*RootKeyReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{3}
+	return file_health_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *RootKeyReport) GetKeys() []*RootKeyState {
@@ -472,7 +436,7 @@ type RootKeyState struct {
 
 func (x *RootKeyState) Reset() {
 	*x = RootKeyState{}
-	mi := &file_health_proto_msgTypes[4]
+	mi := &file_health_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -484,7 +448,7 @@ func (x *RootKeyState) String() string {
 func (*RootKeyState) ProtoMessage() {}
 
 func (x *RootKeyState) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[4]
+	mi := &file_health_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -497,7 +461,7 @@ func (x *RootKeyState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RootKeyState.ProtoReflect.Descriptor instead.
 func (*RootKeyState) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{4}
+	return file_health_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *RootKeyState) GetName() string {
@@ -558,7 +522,7 @@ type ReplicaReport struct {
 
 func (x *ReplicaReport) Reset() {
 	*x = ReplicaReport{}
-	mi := &file_health_proto_msgTypes[5]
+	mi := &file_health_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -570,7 +534,7 @@ func (x *ReplicaReport) String() string {
 func (*ReplicaReport) ProtoMessage() {}
 
 func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[5]
+	mi := &file_health_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -583,7 +547,7 @@ func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaReport.ProtoReflect.Descriptor instead.
 func (*ReplicaReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{5}
+	return file_health_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ReplicaReport) GetGroup() uint32 {
@@ -696,7 +660,7 @@ type StallReport struct {
 
 func (x *StallReport) Reset() {
 	*x = StallReport{}
-	mi := &file_health_proto_msgTypes[6]
+	mi := &file_health_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -708,7 +672,7 @@ func (x *StallReport) String() string {
 func (*StallReport) ProtoMessage() {}
 
 func (x *StallReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[6]
+	mi := &file_health_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -721,7 +685,7 @@ func (x *StallReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StallReport.ProtoReflect.Descriptor instead.
 func (*StallReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{6}
+	return file_health_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *StallReport) GetDisk() uint32 {
@@ -755,7 +719,7 @@ type JournalReplicas struct {
 
 func (x *JournalReplicas) Reset() {
 	*x = JournalReplicas{}
-	mi := &file_health_proto_msgTypes[7]
+	mi := &file_health_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -767,7 +731,7 @@ func (x *JournalReplicas) String() string {
 func (*JournalReplicas) ProtoMessage() {}
 
 func (x *JournalReplicas) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[7]
+	mi := &file_health_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -780,7 +744,7 @@ func (x *JournalReplicas) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalReplicas.ProtoReflect.Descriptor instead.
 func (*JournalReplicas) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{7}
+	return file_health_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *JournalReplicas) GetDisks() []uint32 {
@@ -802,7 +766,7 @@ type VolumesReport struct {
 
 func (x *VolumesReport) Reset() {
 	*x = VolumesReport{}
-	mi := &file_health_proto_msgTypes[8]
+	mi := &file_health_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -814,7 +778,7 @@ func (x *VolumesReport) String() string {
 func (*VolumesReport) ProtoMessage() {}
 
 func (x *VolumesReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[8]
+	mi := &file_health_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -827,7 +791,7 @@ func (x *VolumesReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VolumesReport.ProtoReflect.Descriptor instead.
 func (*VolumesReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{8}
+	return file_health_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *VolumesReport) GetProcess() string {
@@ -862,7 +826,7 @@ type BacklogReport struct {
 
 func (x *BacklogReport) Reset() {
 	*x = BacklogReport{}
-	mi := &file_health_proto_msgTypes[9]
+	mi := &file_health_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -874,7 +838,7 @@ func (x *BacklogReport) String() string {
 func (*BacklogReport) ProtoMessage() {}
 
 func (x *BacklogReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[9]
+	mi := &file_health_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -887,7 +851,7 @@ func (x *BacklogReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BacklogReport.ProtoReflect.Descriptor instead.
 func (*BacklogReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{9}
+	return file_health_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *BacklogReport) GetMissing() []*MissingShards {
@@ -917,7 +881,7 @@ type MissingShards struct {
 
 func (x *MissingShards) Reset() {
 	*x = MissingShards{}
-	mi := &file_health_proto_msgTypes[10]
+	mi := &file_health_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -929,7 +893,7 @@ func (x *MissingShards) String() string {
 func (*MissingShards) ProtoMessage() {}
 
 func (x *MissingShards) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[10]
+	mi := &file_health_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -942,7 +906,7 @@ func (x *MissingShards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissingShards.ProtoReflect.Descriptor instead.
 func (*MissingShards) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{10}
+	return file_health_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *MissingShards) GetPg() uint32 {
@@ -994,7 +958,7 @@ type OwedReport struct {
 
 func (x *OwedReport) Reset() {
 	*x = OwedReport{}
-	mi := &file_health_proto_msgTypes[11]
+	mi := &file_health_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1006,7 +970,7 @@ func (x *OwedReport) String() string {
 func (*OwedReport) ProtoMessage() {}
 
 func (x *OwedReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[11]
+	mi := &file_health_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1019,7 +983,7 @@ func (x *OwedReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwedReport.ProtoReflect.Descriptor instead.
 func (*OwedReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{11}
+	return file_health_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *OwedReport) GetDebtsByLeft() map[uint32]uint64 {
@@ -1124,7 +1088,7 @@ type FillReport struct {
 
 func (x *FillReport) Reset() {
 	*x = FillReport{}
-	mi := &file_health_proto_msgTypes[12]
+	mi := &file_health_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1136,7 +1100,7 @@ func (x *FillReport) String() string {
 func (*FillReport) ProtoMessage() {}
 
 func (x *FillReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[12]
+	mi := &file_health_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1149,7 +1113,7 @@ func (x *FillReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FillReport.ProtoReflect.Descriptor instead.
 func (*FillReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{12}
+	return file_health_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *FillReport) GetPg() uint32 {
@@ -1221,7 +1185,7 @@ type PaceReport struct {
 
 func (x *PaceReport) Reset() {
 	*x = PaceReport{}
-	mi := &file_health_proto_msgTypes[13]
+	mi := &file_health_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1233,7 +1197,7 @@ func (x *PaceReport) String() string {
 func (*PaceReport) ProtoMessage() {}
 
 func (x *PaceReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[13]
+	mi := &file_health_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1246,7 +1210,7 @@ func (x *PaceReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaceReport.ProtoReflect.Descriptor instead.
 func (*PaceReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{13}
+	return file_health_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *PaceReport) GetRecentBytes() float64 {
@@ -1302,7 +1266,7 @@ type DiskReport struct {
 
 func (x *DiskReport) Reset() {
 	*x = DiskReport{}
-	mi := &file_health_proto_msgTypes[14]
+	mi := &file_health_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1314,7 +1278,7 @@ func (x *DiskReport) String() string {
 func (*DiskReport) ProtoMessage() {}
 
 func (x *DiskReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[14]
+	mi := &file_health_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1327,7 +1291,7 @@ func (x *DiskReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskReport.ProtoReflect.Descriptor instead.
 func (*DiskReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{14}
+	return file_health_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *DiskReport) GetDisk() uint32 {
@@ -1465,7 +1429,7 @@ type HostReport struct {
 
 func (x *HostReport) Reset() {
 	*x = HostReport{}
-	mi := &file_health_proto_msgTypes[15]
+	mi := &file_health_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1477,7 +1441,7 @@ func (x *HostReport) String() string {
 func (*HostReport) ProtoMessage() {}
 
 func (x *HostReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[15]
+	mi := &file_health_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1490,7 +1454,7 @@ func (x *HostReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostReport.ProtoReflect.Descriptor instead.
 func (*HostReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{15}
+	return file_health_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *HostReport) GetHost() string {
@@ -1558,7 +1522,7 @@ type ProcessReport struct {
 
 func (x *ProcessReport) Reset() {
 	*x = ProcessReport{}
-	mi := &file_health_proto_msgTypes[16]
+	mi := &file_health_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1570,7 +1534,7 @@ func (x *ProcessReport) String() string {
 func (*ProcessReport) ProtoMessage() {}
 
 func (x *ProcessReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[16]
+	mi := &file_health_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1583,7 +1547,7 @@ func (x *ProcessReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessReport.ProtoReflect.Descriptor instead.
 func (*ProcessReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{16}
+	return file_health_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ProcessReport) GetPid() uint32 {
@@ -1632,8 +1596,8 @@ var File_health_proto protoreflect.FileDescriptor
 
 const file_health_proto_rawDesc = "" +
 	"\n" +
-	"\fhealth.proto\x12\x05cairn\x1a\tjob.proto\x1a\vscrub.proto\"\x0f\n" +
-	"\rReportRequest\"\xf8\n" +
+	"\fhealth.proto\x12\x05cairn\x1a\n" +
+	"call.proto\x1a\tjob.proto\x1a\vscrub.proto\"\xf8\n" +
 	"\n" +
 	"\vReportReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x14\n" +
@@ -1823,7 +1787,9 @@ const file_health_proto_rawDesc = "" +
 	"log_fsyncs\x18\x04 \x01(\x04R\tlogFsyncs\x12\x1f\n" +
 	"\vlog_written\x18\x05 \x01(\x04R\n" +
 	"logWritten\x12\x14\n" +
-	"\x05calls\x18\x06 \x01(\x04R\x05callsB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
+	"\x05calls\x18\x06 \x01(\x04R\x05calls2?\n" +
+	"\x06Health\x125\n" +
+	"\x06Report\x12\f.cairn.Empty\x1a\x12.cairn.ReportReply\"\t\x82\xb5\x18\x05\b\x81\f\x10\x01B&Z$github.com/cairn-storage/cairn/protob\x06proto3"
 
 var (
 	file_health_proto_rawDescOnce sync.Once
@@ -1837,69 +1803,71 @@ func file_health_proto_rawDescGZIP() []byte {
 	return file_health_proto_rawDescData
 }
 
-var file_health_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_health_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
 var file_health_proto_goTypes = []any{
-	(*ReportRequest)(nil),   // 0: cairn.ReportRequest
-	(*ReportReply)(nil),     // 1: cairn.ReportReply
-	(*ListenerReport)(nil),  // 2: cairn.ListenerReport
-	(*RootKeyReport)(nil),   // 3: cairn.RootKeyReport
-	(*RootKeyState)(nil),    // 4: cairn.RootKeyState
-	(*ReplicaReport)(nil),   // 5: cairn.ReplicaReport
-	(*StallReport)(nil),     // 6: cairn.StallReport
-	(*JournalReplicas)(nil), // 7: cairn.JournalReplicas
-	(*VolumesReport)(nil),   // 8: cairn.VolumesReport
-	(*BacklogReport)(nil),   // 9: cairn.BacklogReport
-	(*MissingShards)(nil),   // 10: cairn.MissingShards
-	(*OwedReport)(nil),      // 11: cairn.OwedReport
-	(*FillReport)(nil),      // 12: cairn.FillReport
-	(*PaceReport)(nil),      // 13: cairn.PaceReport
-	(*DiskReport)(nil),      // 14: cairn.DiskReport
-	(*HostReport)(nil),      // 15: cairn.HostReport
-	(*ProcessReport)(nil),   // 16: cairn.ProcessReport
-	nil,                     // 17: cairn.ReportReply.CertificateExpiryEntry
-	nil,                     // 18: cairn.ReportReply.CertificateStartEntry
-	nil,                     // 19: cairn.VolumesReport.AbandonedEntry
-	nil,                     // 20: cairn.OwedReport.DebtsByLeftEntry
-	nil,                     // 21: cairn.OwedReport.HeldDeletesEntry
-	nil,                     // 22: cairn.OwedReport.DebtsByDiskEntry
-	nil,                     // 23: cairn.DiskReport.DamagedSlotsEntry
-	(*MetaScrubReport)(nil), // 24: cairn.MetaScrubReport
-	(*JobReport)(nil),       // 25: cairn.JobReport
-	(*ScrubReport)(nil),     // 26: cairn.ScrubReport
+	(*ReportReply)(nil),     // 0: cairn.ReportReply
+	(*ListenerReport)(nil),  // 1: cairn.ListenerReport
+	(*RootKeyReport)(nil),   // 2: cairn.RootKeyReport
+	(*RootKeyState)(nil),    // 3: cairn.RootKeyState
+	(*ReplicaReport)(nil),   // 4: cairn.ReplicaReport
+	(*StallReport)(nil),     // 5: cairn.StallReport
+	(*JournalReplicas)(nil), // 6: cairn.JournalReplicas
+	(*VolumesReport)(nil),   // 7: cairn.VolumesReport
+	(*BacklogReport)(nil),   // 8: cairn.BacklogReport
+	(*MissingShards)(nil),   // 9: cairn.MissingShards
+	(*OwedReport)(nil),      // 10: cairn.OwedReport
+	(*FillReport)(nil),      // 11: cairn.FillReport
+	(*PaceReport)(nil),      // 12: cairn.PaceReport
+	(*DiskReport)(nil),      // 13: cairn.DiskReport
+	(*HostReport)(nil),      // 14: cairn.HostReport
+	(*ProcessReport)(nil),   // 15: cairn.ProcessReport
+	nil,                     // 16: cairn.ReportReply.CertificateExpiryEntry
+	nil,                     // 17: cairn.ReportReply.CertificateStartEntry
+	nil,                     // 18: cairn.VolumesReport.AbandonedEntry
+	nil,                     // 19: cairn.OwedReport.DebtsByLeftEntry
+	nil,                     // 20: cairn.OwedReport.HeldDeletesEntry
+	nil,                     // 21: cairn.OwedReport.DebtsByDiskEntry
+	nil,                     // 22: cairn.DiskReport.DamagedSlotsEntry
+	(*MetaScrubReport)(nil), // 23: cairn.MetaScrubReport
+	(*JobReport)(nil),       // 24: cairn.JobReport
+	(*ScrubReport)(nil),     // 25: cairn.ScrubReport
+	(*Empty)(nil),           // 26: cairn.Empty
 }
 var file_health_proto_depIdxs = []int32{
-	5,  // 0: cairn.ReportReply.replicas:type_name -> cairn.ReplicaReport
-	14, // 1: cairn.ReportReply.disks:type_name -> cairn.DiskReport
-	15, // 2: cairn.ReportReply.host:type_name -> cairn.HostReport
-	16, // 3: cairn.ReportReply.process:type_name -> cairn.ProcessReport
-	12, // 4: cairn.ReportReply.fills:type_name -> cairn.FillReport
-	13, // 5: cairn.ReportReply.pace:type_name -> cairn.PaceReport
-	24, // 6: cairn.ReportReply.meta_scrubs:type_name -> cairn.MetaScrubReport
-	25, // 7: cairn.ReportReply.orphans:type_name -> cairn.JobReport
-	17, // 8: cairn.ReportReply.certificate_expiry:type_name -> cairn.ReportReply.CertificateExpiryEntry
-	6,  // 9: cairn.ReportReply.stalls:type_name -> cairn.StallReport
-	7,  // 10: cairn.ReportReply.journals:type_name -> cairn.JournalReplicas
-	7,  // 11: cairn.ReportReply.open_journals:type_name -> cairn.JournalReplicas
-	8,  // 12: cairn.ReportReply.volumes:type_name -> cairn.VolumesReport
-	18, // 13: cairn.ReportReply.certificate_start:type_name -> cairn.ReportReply.CertificateStartEntry
-	3,  // 14: cairn.ReportReply.root_keys:type_name -> cairn.RootKeyReport
-	2,  // 15: cairn.ReportReply.listeners:type_name -> cairn.ListenerReport
-	4,  // 16: cairn.RootKeyReport.keys:type_name -> cairn.RootKeyState
-	11, // 17: cairn.ReplicaReport.owed:type_name -> cairn.OwedReport
-	9,  // 18: cairn.ReplicaReport.backlog:type_name -> cairn.BacklogReport
-	19, // 19: cairn.VolumesReport.abandoned:type_name -> cairn.VolumesReport.AbandonedEntry
-	10, // 20: cairn.VolumesReport.missing:type_name -> cairn.MissingShards
-	10, // 21: cairn.BacklogReport.missing:type_name -> cairn.MissingShards
-	20, // 22: cairn.OwedReport.debts_by_left:type_name -> cairn.OwedReport.DebtsByLeftEntry
-	21, // 23: cairn.OwedReport.held_deletes:type_name -> cairn.OwedReport.HeldDeletesEntry
-	25, // 24: cairn.OwedReport.debts:type_name -> cairn.JobReport
-	25, // 25: cairn.OwedReport.deletes:type_name -> cairn.JobReport
-	22, // 26: cairn.OwedReport.debts_by_disk:type_name -> cairn.OwedReport.DebtsByDiskEntry
-	26, // 27: cairn.DiskReport.scrub:type_name -> cairn.ScrubReport
-	25, // 28: cairn.DiskReport.compaction:type_name -> cairn.JobReport
-	23, // 29: cairn.DiskReport.damaged_slots:type_name -> cairn.DiskReport.DamagedSlotsEntry
-	30, // [30:30] is the sub-list for method output_type
-	30, // [30:30] is the sub-list for method input_type
+	4,  // 0: cairn.ReportReply.replicas:type_name -> cairn.ReplicaReport
+	13, // 1: cairn.ReportReply.disks:type_name -> cairn.DiskReport
+	14, // 2: cairn.ReportReply.host:type_name -> cairn.HostReport
+	15, // 3: cairn.ReportReply.process:type_name -> cairn.ProcessReport
+	11, // 4: cairn.ReportReply.fills:type_name -> cairn.FillReport
+	12, // 5: cairn.ReportReply.pace:type_name -> cairn.PaceReport
+	23, // 6: cairn.ReportReply.meta_scrubs:type_name -> cairn.MetaScrubReport
+	24, // 7: cairn.ReportReply.orphans:type_name -> cairn.JobReport
+	16, // 8: cairn.ReportReply.certificate_expiry:type_name -> cairn.ReportReply.CertificateExpiryEntry
+	5,  // 9: cairn.ReportReply.stalls:type_name -> cairn.StallReport
+	6,  // 10: cairn.ReportReply.journals:type_name -> cairn.JournalReplicas
+	6,  // 11: cairn.ReportReply.open_journals:type_name -> cairn.JournalReplicas
+	7,  // 12: cairn.ReportReply.volumes:type_name -> cairn.VolumesReport
+	17, // 13: cairn.ReportReply.certificate_start:type_name -> cairn.ReportReply.CertificateStartEntry
+	2,  // 14: cairn.ReportReply.root_keys:type_name -> cairn.RootKeyReport
+	1,  // 15: cairn.ReportReply.listeners:type_name -> cairn.ListenerReport
+	3,  // 16: cairn.RootKeyReport.keys:type_name -> cairn.RootKeyState
+	10, // 17: cairn.ReplicaReport.owed:type_name -> cairn.OwedReport
+	8,  // 18: cairn.ReplicaReport.backlog:type_name -> cairn.BacklogReport
+	18, // 19: cairn.VolumesReport.abandoned:type_name -> cairn.VolumesReport.AbandonedEntry
+	9,  // 20: cairn.VolumesReport.missing:type_name -> cairn.MissingShards
+	9,  // 21: cairn.BacklogReport.missing:type_name -> cairn.MissingShards
+	19, // 22: cairn.OwedReport.debts_by_left:type_name -> cairn.OwedReport.DebtsByLeftEntry
+	20, // 23: cairn.OwedReport.held_deletes:type_name -> cairn.OwedReport.HeldDeletesEntry
+	24, // 24: cairn.OwedReport.debts:type_name -> cairn.JobReport
+	24, // 25: cairn.OwedReport.deletes:type_name -> cairn.JobReport
+	21, // 26: cairn.OwedReport.debts_by_disk:type_name -> cairn.OwedReport.DebtsByDiskEntry
+	25, // 27: cairn.DiskReport.scrub:type_name -> cairn.ScrubReport
+	24, // 28: cairn.DiskReport.compaction:type_name -> cairn.JobReport
+	22, // 29: cairn.DiskReport.damaged_slots:type_name -> cairn.DiskReport.DamagedSlotsEntry
+	26, // 30: cairn.Health.Report:input_type -> cairn.Empty
+	0,  // 31: cairn.Health.Report:output_type -> cairn.ReportReply
+	31, // [31:32] is the sub-list for method output_type
+	30, // [30:31] is the sub-list for method input_type
 	30, // [30:30] is the sub-list for extension type_name
 	30, // [30:30] is the sub-list for extension extendee
 	0,  // [0:30] is the sub-list for field type_name
@@ -1910,6 +1878,7 @@ func file_health_proto_init() {
 	if File_health_proto != nil {
 		return
 	}
+	file_call_proto_init()
 	file_job_proto_init()
 	file_scrub_proto_init()
 	type x struct{}
@@ -1918,9 +1887,9 @@ func file_health_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_health_proto_rawDesc), len(file_health_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   24,
+			NumMessages:   23,
 			NumExtensions: 0,
-			NumServices:   0,
+			NumServices:   1,
 		},
 		GoTypes:           file_health_proto_goTypes,
 		DependencyIndexes: file_health_proto_depIdxs,

@@ -534,7 +534,9 @@ var File_identity_proto protoreflect.FileDescriptor
 
 const file_identity_proto_rawDesc = "" +
 	"\n" +
-	"\x0eidentity.proto\x12\x05cairn\"7\n" +
+	"\x0eidentity.proto\x12\x05cairn\x1a\n" +
+	"call.proto\x1a\x0erecovery.proto\x1a\n" +
+	"root.proto\"7\n" +
 	"\rPresenceReply\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\x06R\x03run\x12\x14\n" +
 	"\x05disks\x18\x02 \x03(\rR\x05disks\"\x87\x01\n" +
@@ -573,7 +575,21 @@ const file_identity_proto_rawDesc = "" +
 	"\x05nodes\x18\x01 \x03(\v2\x12.cairn.NodeAddressR\x05nodes\"5\n" +
 	"\vNodeAddress\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x12\n" +
-	"\x04addr\x18\x02 \x01(\tR\x04addrB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
+	"\x04addr\x18\x02 \x01(\tR\x04addr2\xed\x03\n" +
+	"\bIdentity\x125\n" +
+	"\x04Join\x12\x12.cairn.JoinRequest\x1a\x10.cairn.JoinReply\"\a\x82\xb5\x18\x03\b\x85\x04\x128\n" +
+	"\x05Renew\x12\x13.cairn.RenewRequest\x1a\x11.cairn.RenewReply\"\a\x82\xb5\x18\x03\b\x87\x04\x12@\n" +
+	"\vRenewLapsed\x12\x13.cairn.RenewRequest\x1a\x11.cairn.RenewReply\"\t\x82\xb5\x18\x05\b\xaa\x04\x10\x01\x129\n" +
+	"\bPresence\x12\f.cairn.Empty\x1a\x14.cairn.PresenceReply\"\t\x82\xb5\x18\x05\b\xa1\x04\x10\x01\x12H\n" +
+	"\tHandshake\x12\x17.cairn.HandshakeRequest\x1a\x15.cairn.HandshakeReply\"\v\x82\xb5\x18\a\b\xa2\x04\x10\x01\x18\x01\x12@\n" +
+	"\x11ExchangeAddresses\x12\x10.cairn.Addresses\x1a\x10.cairn.Addresses\"\a\x82\xb5\x18\x03\b\xa3\x04\x122\n" +
+	"\aGivenUp\x12\f.cairn.Empty\x1a\x10.cairn.LostNodes\"\a\x82\xb5\x18\x03\b\xb6\x04\x123\n" +
+	"\n" +
+	"Generation\x12\f.cairn.Bytes\x1a\f.cairn.Bytes\"\t\x82\xb5\x18\x05\b\xb9\x04\x10\x012\xd8\x01\n" +
+	"\x05Disks\x12F\n" +
+	"\aReplace\x12\x19.cairn.ReplaceDiskRequest\x1a\x17.cairn.ReplaceDiskReply\"\a\x82\xb5\x18\x03\b\xa1\f\x12>\n" +
+	"\x03Add\x12\x15.cairn.AddDiskRequest\x1a\x17.cairn.ReplaceDiskReply\"\a\x82\xb5\x18\x03\b\xa2\f\x12G\n" +
+	"\x06Reopen\x12\x19.cairn.ReplaceDiskRequest\x1a\x17.cairn.ReplaceDiskReply\"\t\x82\xb5\x18\x05\b\xa3\f\x10\x01B&Z$github.com/cairn-storage/cairn/protob\x06proto3"
 
 var (
 	file_identity_proto_rawDescOnce sync.Once
@@ -599,17 +615,46 @@ var file_identity_proto_goTypes = []any{
 	(*Addresses)(nil),          // 7: cairn.Addresses
 	(*NodeAddress)(nil),        // 8: cairn.NodeAddress
 	nil,                        // 9: cairn.HandshakeState.WitnessedEntry
+	(*JoinRequest)(nil),        // 10: cairn.JoinRequest
+	(*RenewRequest)(nil),       // 11: cairn.RenewRequest
+	(*Empty)(nil),              // 12: cairn.Empty
+	(*Bytes)(nil),              // 13: cairn.Bytes
+	(*JoinReply)(nil),          // 14: cairn.JoinReply
+	(*RenewReply)(nil),         // 15: cairn.RenewReply
+	(*LostNodes)(nil),          // 16: cairn.LostNodes
 }
 var file_identity_proto_depIdxs = []int32{
-	3, // 0: cairn.HandshakeRequest.state:type_name -> cairn.HandshakeState
-	3, // 1: cairn.HandshakeReply.state:type_name -> cairn.HandshakeState
-	9, // 2: cairn.HandshakeState.witnessed:type_name -> cairn.HandshakeState.WitnessedEntry
-	8, // 3: cairn.Addresses.nodes:type_name -> cairn.NodeAddress
-	4, // [4:4] is the sub-list for method output_type
-	4, // [4:4] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	3,  // 0: cairn.HandshakeRequest.state:type_name -> cairn.HandshakeState
+	3,  // 1: cairn.HandshakeReply.state:type_name -> cairn.HandshakeState
+	9,  // 2: cairn.HandshakeState.witnessed:type_name -> cairn.HandshakeState.WitnessedEntry
+	8,  // 3: cairn.Addresses.nodes:type_name -> cairn.NodeAddress
+	10, // 4: cairn.Identity.Join:input_type -> cairn.JoinRequest
+	11, // 5: cairn.Identity.Renew:input_type -> cairn.RenewRequest
+	11, // 6: cairn.Identity.RenewLapsed:input_type -> cairn.RenewRequest
+	12, // 7: cairn.Identity.Presence:input_type -> cairn.Empty
+	1,  // 8: cairn.Identity.Handshake:input_type -> cairn.HandshakeRequest
+	7,  // 9: cairn.Identity.ExchangeAddresses:input_type -> cairn.Addresses
+	12, // 10: cairn.Identity.GivenUp:input_type -> cairn.Empty
+	13, // 11: cairn.Identity.Generation:input_type -> cairn.Bytes
+	4,  // 12: cairn.Disks.Replace:input_type -> cairn.ReplaceDiskRequest
+	5,  // 13: cairn.Disks.Add:input_type -> cairn.AddDiskRequest
+	4,  // 14: cairn.Disks.Reopen:input_type -> cairn.ReplaceDiskRequest
+	14, // 15: cairn.Identity.Join:output_type -> cairn.JoinReply
+	15, // 16: cairn.Identity.Renew:output_type -> cairn.RenewReply
+	15, // 17: cairn.Identity.RenewLapsed:output_type -> cairn.RenewReply
+	0,  // 18: cairn.Identity.Presence:output_type -> cairn.PresenceReply
+	2,  // 19: cairn.Identity.Handshake:output_type -> cairn.HandshakeReply
+	7,  // 20: cairn.Identity.ExchangeAddresses:output_type -> cairn.Addresses
+	16, // 21: cairn.Identity.GivenUp:output_type -> cairn.LostNodes
+	13, // 22: cairn.Identity.Generation:output_type -> cairn.Bytes
+	6,  // 23: cairn.Disks.Replace:output_type -> cairn.ReplaceDiskReply
+	6,  // 24: cairn.Disks.Add:output_type -> cairn.ReplaceDiskReply
+	6,  // 25: cairn.Disks.Reopen:output_type -> cairn.ReplaceDiskReply
+	15, // [15:26] is the sub-list for method output_type
+	4,  // [4:15] is the sub-list for method input_type
+	4,  // [4:4] is the sub-list for extension type_name
+	4,  // [4:4] is the sub-list for extension extendee
+	0,  // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_identity_proto_init() }
@@ -617,6 +662,9 @@ func file_identity_proto_init() {
 	if File_identity_proto != nil {
 		return
 	}
+	file_call_proto_init()
+	file_recovery_proto_init()
+	file_root_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
@@ -625,7 +673,7 @@ func file_identity_proto_init() {
 			NumEnums:      0,
 			NumMessages:   10,
 			NumExtensions: 0,
-			NumServices:   0,
+			NumServices:   2,
 		},
 		GoTypes:           file_identity_proto_goTypes,
 		DependencyIndexes: file_identity_proto_depIdxs,

@@ -824,7 +824,8 @@ var File_journal_proto protoreflect.FileDescriptor
 
 const file_journal_proto_rawDesc = "" +
 	"\n" +
-	"\rjournal.proto\x12\x05cairn\"Z\n" +
+	"\rjournal.proto\x12\x05cairn\x1a\n" +
+	"call.proto\"Z\n" +
 	"\x14AppendJournalRequest\x12\x12\n" +
 	"\x04disk\x18\x01 \x01(\rR\x04disk\x12.\n" +
 	"\aappends\x18\x02 \x03(\v2\x14.cairn.JournalAppendR\aappends\"\xc9\x01\n" +
@@ -878,7 +879,20 @@ const file_journal_proto_rawDesc = "" +
 	"\x03max\x18\x04 \x01(\rR\x03max\"5\n" +
 	"\x11ListJournalsReply\x12\x0e\n" +
 	"\x02ns\x18\x01 \x03(\x04R\x02ns\x12\x10\n" +
-	"\x03num\x18\x02 \x03(\rR\x03numB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
+	"\x03num\x18\x02 \x03(\rR\x03num2\xb7\x03\n" +
+	"\aJournal\x12O\n" +
+	"\x06Append\x12\x1b.cairn.AppendJournalRequest\x1a\x19.cairn.AppendJournalReply\"\r\x82\xb5\x18\t\b\x81\n" +
+	"\x10\x01\x18\x01 \x01\x12G\n" +
+	"\x04Sync\x12\x19.cairn.SyncJournalRequest\x1a\x17.cairn.SyncJournalReply\"\v\x82\xb5\x18\a\b\x82\n" +
+	"\x10\x01\x18\x01\x12F\n" +
+	"\x05Fence\x12\x1a.cairn.FenceJournalRequest\x1a\x18.cairn.FenceJournalReply\"\a\x82\xb5\x18\x03\b\x83\n" +
+	"\x12G\n" +
+	"\x04Read\x12\x19.cairn.ReadJournalRequest\x1a\x17.cairn.ReadJournalReply\"\v\x82\xb5\x18\a\b\x84\n" +
+	"\x10\x01(\x01\x128\n" +
+	"\x04Drop\x12\x19.cairn.DropJournalRequest\x1a\f.cairn.Empty\"\a\x82\xb5\x18\x03\b\x85\n" +
+	"\x12G\n" +
+	"\x04Logs\x12\x1a.cairn.ListJournalsRequest\x1a\x18.cairn.ListJournalsReply\"\t\x82\xb5\x18\x05\b\x86\n" +
+	"\x10\x01B&Z$github.com/cairn-storage/cairn/protob\x06proto3"
 
 var (
 	file_journal_proto_rawDescOnce sync.Once
@@ -907,15 +921,28 @@ var file_journal_proto_goTypes = []any{
 	(*DropJournalRequest)(nil),   // 10: cairn.DropJournalRequest
 	(*ListJournalsRequest)(nil),  // 11: cairn.ListJournalsRequest
 	(*ListJournalsReply)(nil),    // 12: cairn.ListJournalsReply
+	(*Empty)(nil),                // 13: cairn.Empty
 }
 var file_journal_proto_depIdxs = []int32{
-	1, // 0: cairn.AppendJournalRequest.appends:type_name -> cairn.JournalAppend
-	7, // 1: cairn.FenceJournalReply.segments:type_name -> cairn.HeldSegment
-	2, // [2:2] is the sub-list for method output_type
-	2, // [2:2] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	1,  // 0: cairn.AppendJournalRequest.appends:type_name -> cairn.JournalAppend
+	7,  // 1: cairn.FenceJournalReply.segments:type_name -> cairn.HeldSegment
+	0,  // 2: cairn.Journal.Append:input_type -> cairn.AppendJournalRequest
+	3,  // 3: cairn.Journal.Sync:input_type -> cairn.SyncJournalRequest
+	5,  // 4: cairn.Journal.Fence:input_type -> cairn.FenceJournalRequest
+	8,  // 5: cairn.Journal.Read:input_type -> cairn.ReadJournalRequest
+	10, // 6: cairn.Journal.Drop:input_type -> cairn.DropJournalRequest
+	11, // 7: cairn.Journal.Logs:input_type -> cairn.ListJournalsRequest
+	2,  // 8: cairn.Journal.Append:output_type -> cairn.AppendJournalReply
+	4,  // 9: cairn.Journal.Sync:output_type -> cairn.SyncJournalReply
+	6,  // 10: cairn.Journal.Fence:output_type -> cairn.FenceJournalReply
+	9,  // 11: cairn.Journal.Read:output_type -> cairn.ReadJournalReply
+	13, // 12: cairn.Journal.Drop:output_type -> cairn.Empty
+	12, // 13: cairn.Journal.Logs:output_type -> cairn.ListJournalsReply
+	8,  // [8:14] is the sub-list for method output_type
+	2,  // [2:8] is the sub-list for method input_type
+	2,  // [2:2] is the sub-list for extension type_name
+	2,  // [2:2] is the sub-list for extension extendee
+	0,  // [0:2] is the sub-list for field type_name
 }
 
 func init() { file_journal_proto_init() }
@@ -923,6 +950,7 @@ func file_journal_proto_init() {
 	if File_journal_proto != nil {
 		return
 	}
+	file_call_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
@@ -931,7 +959,7 @@ func file_journal_proto_init() {
 			NumEnums:      0,
 			NumMessages:   13,
 			NumExtensions: 0,
-			NumServices:   0,
+			NumServices:   1,
 		},
 		GoTypes:           file_journal_proto_goTypes,
 		DependencyIndexes: file_journal_proto_depIdxs,

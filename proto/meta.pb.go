@@ -2366,6 +2366,7 @@ const file_meta_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
 	"meta.proto\x12\x05cairn\x1a\n" +
+	"call.proto\x1a\n" +
 	"root.proto\"\xe7\x04\n" +
 	"\vMetaCommand\x12\"\n" +
 	"\x03run\x18\x01 \x01(\v2\x0e.cairn.MetaRunH\x00R\x03run\x12(\n" +
@@ -2535,7 +2536,18 @@ const file_meta_proto_rawDesc = "" +
 	"\aby_load\x18\n" +
 	" \x01(\fR\x06byLoad\":\n" +
 	"\vMetaLayouts\x12+\n" +
-	"\alayouts\x18\x01 \x03(\v2\x11.cairn.MetaLayoutR\alayoutsB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
+	"\alayouts\x18\x01 \x03(\v2\x11.cairn.MetaLayoutR\alayouts2\xcf\x04\n" +
+	"\x04Meta\x12-\n" +
+	"\x02Do\x12\f.cairn.Bytes\x1a\f.cairn.Bytes\"\v\x82\xb5\x18\a\b\x81\x06\x10\x01\x18\x01\x124\n" +
+	"\tDoReserve\x12\f.cairn.Bytes\x1a\f.cairn.Bytes\"\v\x82\xb5\x18\a\b\x88\x06\x10\x01\x18\x01\x12C\n" +
+	"\aDoBatch\x12\x12.cairn.MetaDoBatch\x1a\x17.cairn.MetaDoBatchReply\"\v\x82\xb5\x18\a\b\x8a\x06\x10\x01\x18\x01\x127\n" +
+	"\x03Ask\x12\x15.cairn.MetaAskRequest\x1a\f.cairn.Bytes\"\v\x82\xb5\x18\a\b\x82\x06\x10\x01\x18\x01\x126\n" +
+	"\x04Used\x12\x15.cairn.MetaAskRequest\x1a\f.cairn.Bytes\"\t\x82\xb5\x18\x05\b\x83\x06\x10\x01\x12:\n" +
+	"\bExpected\x12\x15.cairn.MetaAskRequest\x1a\f.cairn.Bytes\"\t\x82\xb5\x18\x05\b\x84\x06\x10\x01\x127\n" +
+	"\x05Fates\x12\x15.cairn.MetaAskRequest\x1a\f.cairn.Bytes\"\t\x82\xb5\x18\x05\b\x89\x06\x10\x01\x126\n" +
+	"\x04Kept\x12\x15.cairn.MetaAskRequest\x1a\f.cairn.Bytes\"\t\x82\xb5\x18\x05\b\x8b\x06\x10\x01\x12>\n" +
+	"\x06Survey\x12\x11.cairn.MetaSurvey\x1a\x16.cairn.MetaSurveyReply\"\t\x82\xb5\x18\x05\b\x85\x06\x10\x01\x12?\n" +
+	"\aLayouts\x12\x15.cairn.MetaAskRequest\x1a\x12.cairn.MetaLayouts\"\t\x82\xb5\x18\x05\b\x86\x06\x10\x01B&Z$github.com/cairn-storage/cairn/protob\x06proto3"
 
 var (
 	file_meta_proto_rawDescOnce sync.Once
@@ -2588,6 +2600,7 @@ var file_meta_proto_goTypes = []any{
 	(*RangeLoad)(nil),        // 33: cairn.RangeLoad
 	(*MetaLayouts)(nil),      // 34: cairn.MetaLayouts
 	(*Row)(nil),              // 35: cairn.Row
+	(*Bytes)(nil),            // 36: cairn.Bytes
 }
 var file_meta_proto_depIdxs = []int32{
 	3,  // 0: cairn.MetaCommand.run:type_name -> cairn.MetaRun
@@ -2618,8 +2631,28 @@ var file_meta_proto_depIdxs = []int32{
 	32, // 25: cairn.MetaSurveyReply.groups:type_name -> cairn.GroupLoad
 	33, // 26: cairn.GroupLoad.ranges:type_name -> cairn.RangeLoad
 	6,  // 27: cairn.MetaLayouts.layouts:type_name -> cairn.MetaLayout
-	28, // [28:28] is the sub-list for method output_type
-	28, // [28:28] is the sub-list for method input_type
+	36, // 28: cairn.Meta.Do:input_type -> cairn.Bytes
+	36, // 29: cairn.Meta.DoReserve:input_type -> cairn.Bytes
+	26, // 30: cairn.Meta.DoBatch:input_type -> cairn.MetaDoBatch
+	29, // 31: cairn.Meta.Ask:input_type -> cairn.MetaAskRequest
+	29, // 32: cairn.Meta.Used:input_type -> cairn.MetaAskRequest
+	29, // 33: cairn.Meta.Expected:input_type -> cairn.MetaAskRequest
+	29, // 34: cairn.Meta.Fates:input_type -> cairn.MetaAskRequest
+	29, // 35: cairn.Meta.Kept:input_type -> cairn.MetaAskRequest
+	30, // 36: cairn.Meta.Survey:input_type -> cairn.MetaSurvey
+	29, // 37: cairn.Meta.Layouts:input_type -> cairn.MetaAskRequest
+	36, // 38: cairn.Meta.Do:output_type -> cairn.Bytes
+	36, // 39: cairn.Meta.DoReserve:output_type -> cairn.Bytes
+	27, // 40: cairn.Meta.DoBatch:output_type -> cairn.MetaDoBatchReply
+	36, // 41: cairn.Meta.Ask:output_type -> cairn.Bytes
+	36, // 42: cairn.Meta.Used:output_type -> cairn.Bytes
+	36, // 43: cairn.Meta.Expected:output_type -> cairn.Bytes
+	36, // 44: cairn.Meta.Fates:output_type -> cairn.Bytes
+	36, // 45: cairn.Meta.Kept:output_type -> cairn.Bytes
+	31, // 46: cairn.Meta.Survey:output_type -> cairn.MetaSurveyReply
+	34, // 47: cairn.Meta.Layouts:output_type -> cairn.MetaLayouts
+	38, // [38:48] is the sub-list for method output_type
+	28, // [28:38] is the sub-list for method input_type
 	28, // [28:28] is the sub-list for extension type_name
 	28, // [28:28] is the sub-list for extension extendee
 	0,  // [0:28] is the sub-list for field type_name
@@ -2630,6 +2663,7 @@ func file_meta_proto_init() {
 	if File_meta_proto != nil {
 		return
 	}
+	file_call_proto_init()
 	file_root_proto_init()
 	file_meta_proto_msgTypes[0].OneofWrappers = []any{
 		(*MetaCommand_Run)(nil),
@@ -2654,7 +2688,7 @@ func file_meta_proto_init() {
 			NumEnums:      2,
 			NumMessages:   33,
 			NumExtensions: 0,
-			NumServices:   0,
+			NumServices:   1,
 		},
 		GoTypes:           file_meta_proto_goTypes,
 		DependencyIndexes: file_meta_proto_depIdxs,

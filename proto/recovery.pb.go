@@ -525,7 +525,9 @@ var File_recovery_proto protoreflect.FileDescriptor
 
 const file_recovery_proto_rawDesc = "" +
 	"\n" +
-	"\x0erecovery.proto\x12\x05cairn\"T\n" +
+	"\x0erecovery.proto\x12\x05cairn\x1a\n" +
+	"call.proto\x1a\n" +
+	"root.proto\"T\n" +
 	"\tLostNodes\x12\x14\n" +
 	"\x05nodes\x18\x01 \x03(\rR\x05nodes\x12\x10\n" +
 	"\x03era\x18\x02 \x01(\rR\x03era\x12\x1f\n" +
@@ -569,7 +571,17 @@ const file_recovery_proto_rawDesc = "" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x18\n" +
 	"\acommand\x18\x02 \x01(\fR\acommand\"!\n" +
 	"\vRootReplica\x12\x12\n" +
-	"\x04node\x18\x01 \x01(\rR\x04nodeB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
+	"\x04node\x18\x01 \x01(\rR\x04node2\x80\x04\n" +
+	"\bRecovery\x12=\n" +
+	"\aInspect\x12\x10.cairn.LostNodes\x1a\x15.cairn.SurvivorReport\"\t\x82\xb5\x18\x05\b\xb0\x04\x10\x01\x120\n" +
+	"\x05Fence\x12\x10.cairn.LostNodes\x1a\f.cairn.Empty\"\a\x82\xb5\x18\x03\b\xb1\x04\x123\n" +
+	"\x05Force\x12\x13.cairn.ForceRequest\x1a\f.cairn.Empty\"\a\x82\xb5\x18\x03\b\xb2\x04\x125\n" +
+	"\aPropose\x12\x13.cairn.GroupCommand\x1a\f.cairn.Empty\"\a\x82\xb5\x18\x03\b\xb3\x04\x12;\n" +
+	"\aChanges\x12\x12.cairn.RootReplica\x1a\x11.cairn.MapChanges\"\t\x82\xb5\x18\x05\b\xb4\x04\x10\x01\x125\n" +
+	"\x06Reload\x12\x12.cairn.RootReplica\x1a\f.cairn.Empty\"\t\x82\xb5\x18\x05\b\xb5\x04\x10\x01\x126\n" +
+	"\bApplyLog\x12\x13.cairn.ForceRequest\x1a\f.cairn.Empty\"\a\x82\xb5\x18\x03\b\xb7\x04\x128\n" +
+	"\aAddKeys\x12\x11.cairn.MapChanges\x1a\x11.cairn.MapChanges\"\a\x82\xb5\x18\x03\b\xb8\x04\x121\n" +
+	"\bJournals\x12\f.cairn.Bytes\x1a\f.cairn.Bytes\"\t\x82\xb5\x18\x05\b\xbf\x04\x10\x01B&Z$github.com/cairn-storage/cairn/protob\x06proto3"
 
 var (
 	file_recovery_proto_rawDescOnce sync.Once
@@ -592,15 +604,36 @@ var file_recovery_proto_goTypes = []any{
 	(*ForceRequest)(nil),     // 4: cairn.ForceRequest
 	(*GroupCommand)(nil),     // 5: cairn.GroupCommand
 	(*RootReplica)(nil),      // 6: cairn.RootReplica
+	(*MapChanges)(nil),       // 7: cairn.MapChanges
+	(*Bytes)(nil),            // 8: cairn.Bytes
+	(*Empty)(nil),            // 9: cairn.Empty
 }
 var file_recovery_proto_depIdxs = []int32{
-	2, // 0: cairn.SurvivorReport.replicas:type_name -> cairn.SurvivingReplica
-	3, // 1: cairn.SurvivingReplica.voters:type_name -> cairn.SurvivingVoter
-	2, // [2:2] is the sub-list for method output_type
-	2, // [2:2] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	2,  // 0: cairn.SurvivorReport.replicas:type_name -> cairn.SurvivingReplica
+	3,  // 1: cairn.SurvivingReplica.voters:type_name -> cairn.SurvivingVoter
+	0,  // 2: cairn.Recovery.Inspect:input_type -> cairn.LostNodes
+	0,  // 3: cairn.Recovery.Fence:input_type -> cairn.LostNodes
+	4,  // 4: cairn.Recovery.Force:input_type -> cairn.ForceRequest
+	5,  // 5: cairn.Recovery.Propose:input_type -> cairn.GroupCommand
+	6,  // 6: cairn.Recovery.Changes:input_type -> cairn.RootReplica
+	6,  // 7: cairn.Recovery.Reload:input_type -> cairn.RootReplica
+	4,  // 8: cairn.Recovery.ApplyLog:input_type -> cairn.ForceRequest
+	7,  // 9: cairn.Recovery.AddKeys:input_type -> cairn.MapChanges
+	8,  // 10: cairn.Recovery.Journals:input_type -> cairn.Bytes
+	1,  // 11: cairn.Recovery.Inspect:output_type -> cairn.SurvivorReport
+	9,  // 12: cairn.Recovery.Fence:output_type -> cairn.Empty
+	9,  // 13: cairn.Recovery.Force:output_type -> cairn.Empty
+	9,  // 14: cairn.Recovery.Propose:output_type -> cairn.Empty
+	7,  // 15: cairn.Recovery.Changes:output_type -> cairn.MapChanges
+	9,  // 16: cairn.Recovery.Reload:output_type -> cairn.Empty
+	9,  // 17: cairn.Recovery.ApplyLog:output_type -> cairn.Empty
+	7,  // 18: cairn.Recovery.AddKeys:output_type -> cairn.MapChanges
+	8,  // 19: cairn.Recovery.Journals:output_type -> cairn.Bytes
+	11, // [11:20] is the sub-list for method output_type
+	2,  // [2:11] is the sub-list for method input_type
+	2,  // [2:2] is the sub-list for extension type_name
+	2,  // [2:2] is the sub-list for extension extendee
+	0,  // [0:2] is the sub-list for field type_name
 }
 
 func init() { file_recovery_proto_init() }
@@ -608,6 +641,8 @@ func file_recovery_proto_init() {
 	if File_recovery_proto != nil {
 		return
 	}
+	file_call_proto_init()
+	file_root_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
@@ -616,7 +651,7 @@ func file_recovery_proto_init() {
 			NumEnums:      0,
 			NumMessages:   7,
 			NumExtensions: 0,
-			NumServices:   0,
+			NumServices:   1,
 		},
 		GoTypes:           file_recovery_proto_goTypes,
 		DependencyIndexes: file_recovery_proto_depIdxs,

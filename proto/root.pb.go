@@ -4361,7 +4361,8 @@ var File_root_proto protoreflect.FileDescriptor
 const file_root_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
-	"root.proto\x12\x05cairn\"\x95\x04\n" +
+	"root.proto\x12\x05cairn\x1a\n" +
+	"call.proto\"\x95\x04\n" +
 	"\n" +
 	"ClusterRow\x12\x1d\n" +
 	"\n" +
@@ -4719,7 +4720,16 @@ const file_root_proto_rawDesc = "" +
 	"\x0fcluster_version\x18\x06 \x01(\rR\x0eclusterVersion\x12'\n" +
 	"\x0fcluster_release\x18\a \x01(\tR\x0eclusterRelease\x12\x1b\n" +
 	"\tadmin_tls\x18\b \x01(\bR\badminTls\x12#\n" +
-	"\rca_generation\x18\t \x01(\rR\fcaGenerationB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
+	"\rca_generation\x18\t \x01(\rR\fcaGeneration2\xbd\x03\n" +
+	"\x04Root\x12@\n" +
+	"\aPropose\x12\x15.cairn.ProposeRequest\x1a\x13.cairn.ProposeReply\"\t\x82\xb5\x18\x05\b\x81\x04\x10\x01\x12:\n" +
+	"\x05Watch\x12\x13.cairn.WatchRequest\x1a\x11.cairn.WatchReply\"\t\x82\xb5\x18\x05\b\x82\x04\x10\x01\x12F\n" +
+	"\tReadNames\x12\x17.cairn.ReadNamesRequest\x1a\x15.cairn.ReadNamesReply\"\t\x82\xb5\x18\x05\b\x83\x04\x10\x01\x12H\n" +
+	"\tHeartbeat\x12\x17.cairn.HeartbeatRequest\x1a\x15.cairn.HeartbeatReply\"\v\x82\xb5\x18\a\b\x84\x04\x10\x01\x18\x01\x12-\n" +
+	"\x04Ping\x12\f.cairn.Empty\x1a\f.cairn.Empty\"\t\x82\xb5\x18\x05\b\x86\x04\x10\x01\x12E\n" +
+	"\n" +
+	"ReadRanges\x12\x15.cairn.RangeDirectory\x1a\x15.cairn.RangeDirectory\"\t\x82\xb5\x18\x05\b\x88\x04\x10\x01\x12/\n" +
+	"\bSaveKeys\x12\f.cairn.Empty\x1a\f.cairn.Empty\"\a\x82\xb5\x18\x03\b\x89\x04B&Z$github.com/cairn-storage/cairn/protob\x06proto3"
 
 var (
 	file_root_proto_rawDescOnce sync.Once
@@ -4792,6 +4802,7 @@ var file_root_proto_goTypes = []any{
 	(*RenewReply)(nil),       // 54: cairn.RenewReply
 	(*JoinReply)(nil),        // 55: cairn.JoinReply
 	nil,                      // 56: cairn.Reencoding.SuccessorsEntry
+	(*Empty)(nil),            // 57: cairn.Empty
 }
 var file_root_proto_depIdxs = []int32{
 	1,  // 0: cairn.ClusterRow.backup:type_name -> cairn.BackupRecord
@@ -4852,8 +4863,22 @@ var file_root_proto_depIdxs = []int32{
 	5,  // 55: cairn.JoinRequest.disks:type_name -> cairn.DiskRow
 	18, // 56: cairn.JoinReply.registered:type_name -> cairn.RegisterReply
 	3,  // 57: cairn.JoinReply.members:type_name -> cairn.NodeRow
-	58, // [58:58] is the sub-list for method output_type
-	58, // [58:58] is the sub-list for method input_type
+	39, // 58: cairn.Root.Propose:input_type -> cairn.ProposeRequest
+	41, // 59: cairn.Root.Watch:input_type -> cairn.WatchRequest
+	44, // 60: cairn.Root.ReadNames:input_type -> cairn.ReadNamesRequest
+	46, // 61: cairn.Root.Heartbeat:input_type -> cairn.HeartbeatRequest
+	57, // 62: cairn.Root.Ping:input_type -> cairn.Empty
+	10, // 63: cairn.Root.ReadRanges:input_type -> cairn.RangeDirectory
+	57, // 64: cairn.Root.SaveKeys:input_type -> cairn.Empty
+	40, // 65: cairn.Root.Propose:output_type -> cairn.ProposeReply
+	42, // 66: cairn.Root.Watch:output_type -> cairn.WatchReply
+	45, // 67: cairn.Root.ReadNames:output_type -> cairn.ReadNamesReply
+	50, // 68: cairn.Root.Heartbeat:output_type -> cairn.HeartbeatReply
+	57, // 69: cairn.Root.Ping:output_type -> cairn.Empty
+	10, // 70: cairn.Root.ReadRanges:output_type -> cairn.RangeDirectory
+	57, // 71: cairn.Root.SaveKeys:output_type -> cairn.Empty
+	65, // [65:72] is the sub-list for method output_type
+	58, // [58:65] is the sub-list for method input_type
 	58, // [58:58] is the sub-list for extension type_name
 	58, // [58:58] is the sub-list for extension extendee
 	0,  // [0:58] is the sub-list for field type_name
@@ -4864,6 +4889,7 @@ func file_root_proto_init() {
 	if File_root_proto != nil {
 		return
 	}
+	file_call_proto_init()
 	file_root_proto_msgTypes[9].OneofWrappers = []any{
 		(*ChangeRange_Split)(nil),
 		(*ChangeRange_Merge)(nil),
@@ -4905,7 +4931,7 @@ func file_root_proto_init() {
 			NumEnums:      0,
 			NumMessages:   57,
 			NumExtensions: 0,
-			NumServices:   0,
+			NumServices:   1,
 		},
 		GoTypes:           file_root_proto_goTypes,
 		DependencyIndexes: file_root_proto_depIdxs,

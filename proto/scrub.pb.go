@@ -846,7 +846,8 @@ var File_scrub_proto protoreflect.FileDescriptor
 
 const file_scrub_proto_rawDesc = "" +
 	"\n" +
-	"\vscrub.proto\x12\x05cairn\"A\n" +
+	"\vscrub.proto\x12\x05cairn\x1a\n" +
+	"call.proto\"A\n" +
 	"\fScrubRequest\x12\x12\n" +
 	"\x04disk\x18\x01 \x01(\rR\x04disk\x12\x1d\n" +
 	"\n" +
@@ -940,7 +941,10 @@ const file_scrub_proto_rawDesc = "" +
 	"\x0fComparedReplica\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x18\n" +
 	"\afinding\x18\x02 \x01(\rR\afinding\x12\x10\n" +
-	"\x03why\x18\x03 \x01(\tR\x03whyB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
+	"\x03why\x18\x03 \x01(\tR\x03why2\x7f\n" +
+	"\x05Scrub\x126\n" +
+	"\bSetSpeed\x12\x13.cairn.ScrubRequest\x1a\f.cairn.Empty\"\a\x82\xb5\x18\x03\b\x90\t\x12>\n" +
+	"\x10SetMetadataSpeed\x12\x13.cairn.ScrubRequest\x1a\f.cairn.Empty\"\a\x82\xb5\x18\x03\b\x91\tB&Z$github.com/cairn-storage/cairn/protob\x06proto3"
 
 var (
 	file_scrub_proto_rawDescOnce sync.Once
@@ -964,6 +968,7 @@ var file_scrub_proto_goTypes = []any{
 	(*JournalScrubReport)(nil), // 5: cairn.JournalScrubReport
 	(*MetaScrubReport)(nil),    // 6: cairn.MetaScrubReport
 	(*ComparedReplica)(nil),    // 7: cairn.ComparedReplica
+	(*Empty)(nil),              // 8: cairn.Empty
 }
 var file_scrub_proto_depIdxs = []int32{
 	2, // 0: cairn.ScrubReport.findings:type_name -> cairn.FindingReport
@@ -971,8 +976,12 @@ var file_scrub_proto_depIdxs = []int32{
 	4, // 2: cairn.ScrubReport.mend:type_name -> cairn.MendReport
 	5, // 3: cairn.ScrubReport.journal:type_name -> cairn.JournalScrubReport
 	7, // 4: cairn.MetaScrubReport.replicas:type_name -> cairn.ComparedReplica
-	5, // [5:5] is the sub-list for method output_type
-	5, // [5:5] is the sub-list for method input_type
+	0, // 5: cairn.Scrub.SetSpeed:input_type -> cairn.ScrubRequest
+	0, // 6: cairn.Scrub.SetMetadataSpeed:input_type -> cairn.ScrubRequest
+	8, // 7: cairn.Scrub.SetSpeed:output_type -> cairn.Empty
+	8, // 8: cairn.Scrub.SetMetadataSpeed:output_type -> cairn.Empty
+	7, // [7:9] is the sub-list for method output_type
+	5, // [5:7] is the sub-list for method input_type
 	5, // [5:5] is the sub-list for extension type_name
 	5, // [5:5] is the sub-list for extension extendee
 	0, // [0:5] is the sub-list for field type_name
@@ -983,6 +992,7 @@ func file_scrub_proto_init() {
 	if File_scrub_proto != nil {
 		return
 	}
+	file_call_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
@@ -991,7 +1001,7 @@ func file_scrub_proto_init() {
 			NumEnums:      0,
 			NumMessages:   8,
 			NumExtensions: 0,
-			NumServices:   0,
+			NumServices:   1,
 		},
 		GoTypes:           file_scrub_proto_goTypes,
 		DependencyIndexes: file_scrub_proto_depIdxs,

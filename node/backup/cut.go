@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto/rand"
@@ -9,12 +8,11 @@ import (
 	"sync"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/leader"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -74,10 +72,9 @@ func pinAll(ctx context.Context, f fabric.Fabric, finder *leader.Finder, view *r
 }
 
 func (s *snapshot) pinAt(ctx context.Context, node placement.NodeID) error {
-	var pinned pb.BackupPinned
 	s.node, s.pin = node, rand.Text()
-	err := s.call(ctx, methodPin, &pinned)
-	s.Time = store.Time(pinned.TimeMs)
+	pinned, err := call(ctx, s, rpc.BackupPin)
+	s.Time = store.Time(pinned.GetTimeMs())
 	return err
 }
 
@@ -86,22 +83,13 @@ func release(ctx context.Context, snaps []*snapshot) {
 	defer cancel()
 	var wg sync.WaitGroup
 	for _, s := range snaps {
-		wg.Go(func() { _ = s.call(ctx, methodRelease, &pb.BackupCall{}) }) // else it ends after pinIdle
+		wg.Go(func() { _, _ = call(ctx, s, rpc.BackupRelease) }) // else it ends after pinIdle
 	}
 	wg.Wait()
 }
 
-func (s *snapshot) call(ctx context.Context, m fabric.Method, into proto.Message) error {
+func call[R any](ctx context.Context, s *snapshot, m *rpc.Method[*pb.BackupCall, R]) (R, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTime)
 	defer cancel()
-	head, err := proto.Marshal(&pb.BackupCall{Group: s.ID, Pin: s.pin, From: s.from})
-	if err != nil {
-		return err
-	}
-	reply, err := s.fabric.Call(ctx, s.node, m, &fabric.Message{Head: head})
-	if err != nil {
-		return err
-	}
-	defer reply.Release()
-	return proto.Unmarshal(bytes.Join(reply.Body, nil), into)
+	return m.Call(ctx, s.fabric, s.node, &pb.BackupCall{Group: s.ID, Pin: s.pin, From: s.from})
 }

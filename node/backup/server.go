@@ -6,20 +6,15 @@ import (
 	"sync"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/cairn-storage/cairn/internal/killpoint"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/node/rpc"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
 
 const (
-	methodPin     fabric.Method = 0x0311
-	methodRead    fabric.Method = 0x0312
-	methodRelease fabric.Method = 0x0313
-
 	// pageBytes of rows end a page.
 	pageBytes = 2 << 20
 	// pinIdle is how long a snapshot is kept that nobody reads.
@@ -43,31 +38,16 @@ type pin struct {
 // NewServer registers the calls. It must be closed before the groups are.
 func NewServer(f fabric.Fabric, groups func() []*raftgroup.Group, hook killpoint.Hook) *Server {
 	s := &Server{groups: groups, killpoint: hook, pins: map[string]*pin{}}
-	f.Handle(methodPin, handler(s.pin))
-	f.Handle(methodRead, handler(s.read))
-	f.Handle(methodRelease, handler(func(_ context.Context, c *pb.BackupCall) (proto.Message, error) {
+	rpc.BackupPin.Handle(f, s.pin)
+	rpc.BackupRead.Handle(f, s.read)
+	rpc.BackupRelease.Handle(f, func(_ context.Context, _ fabric.Peer, c *pb.BackupCall) (*pb.BackupCall, error) {
 		s.release(c.Pin)
 		return c, nil
-	}))
+	})
 	return s
 }
 
-func handler(f func(context.Context, *pb.BackupCall) (proto.Message, error)) fabric.Handler {
-	return func(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-		var c pb.BackupCall
-		if err := proto.Unmarshal(req.Head, &c); err != nil {
-			return nil, store.Errorf(store.KindInvalid, "backup call", "%w", err)
-		}
-		reply, err := f(ctx, &c)
-		if err != nil {
-			return nil, err
-		}
-		body, err := proto.Marshal(reply)
-		return &fabric.Message{Body: [][]byte{body}}, err
-	}
-}
-
-func (s *Server) pin(ctx context.Context, c *pb.BackupCall) (proto.Message, error) {
+func (s *Server) pin(ctx context.Context, _ fabric.Peer, c *pb.BackupCall) (*pb.BackupPinned, error) {
 	for _, g := range s.groups() {
 		if uint32(g.ID()) != c.Group {
 			continue
@@ -93,7 +73,7 @@ func (s *Server) keep(name string, rows *raftgroup.Snapshot) error {
 	return nil
 }
 
-func (s *Server) read(_ context.Context, c *pb.BackupCall) (proto.Message, error) {
+func (s *Server) read(_ context.Context, _ fabric.Peer, c *pb.BackupCall) (*pb.BackupPage, error) {
 	defer s.killpoint.At("backup/page-read")
 	s.mu.RLock()
 	defer s.mu.RUnlock()

@@ -16,6 +16,7 @@ import (
 	"github.com/cairn-storage/cairn/node/meta"
 	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/node/rpc"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -90,8 +91,8 @@ func (c Cluster) Take(ctx context.Context, put func(Object) error) (*Manifest, e
 
 // next reads a page.
 func (s *snapshot) next(ctx context.Context) (*pb.BackupPage, error) {
-	var page pb.BackupPage
-	if err := s.call(ctx, methodRead, &page); err != nil {
+	page, err := call(ctx, s, rpc.BackupRead)
+	if err != nil {
 		return nil, err
 	}
 	s.Pages++
@@ -99,5 +100,5 @@ func (s *snapshot) next(ctx context.Context) (*pb.BackupPage, error) {
 		s.Rows += int64(n)
 		s.from = append(page.Rows[n-1].Key, 0)
 	}
-	return &page, nil
+	return page, nil
 }

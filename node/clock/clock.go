@@ -10,6 +10,7 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -177,7 +178,7 @@ func (c *Clock) pollSoon() {
 
 // Run answers other nodes, and keeps the cluster time up to date until ctx ends. Call it once.
 func (c *Clock) Run(ctx context.Context) {
-	c.cfg.Fabric.Handle(MethodRead, c.serve)
+	rpc.ClockRead.Handle(c.cfg.Fabric, c.serve)
 	var calls sync.WaitGroup
 	defer calls.Wait()
 	wrong := false

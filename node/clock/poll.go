@@ -8,12 +8,11 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/wire"
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
-
-// MethodRead asks a node for its system clock and its cluster time.
-const MethodRead fabric.Method = 0x0610
 
 const (
 	// minPanel is the fewest clocks among which one wrong clock is outvoted.
@@ -22,7 +21,7 @@ const (
 	maxWitnesses = 8
 )
 
-// reply answers [MethodRead]. Format 1: u8 format | i64 system clock in ms | i64 cluster
+// reply answers [rpc.ClockRead]. Format 1: u8 format | i64 system clock in ms | i64 cluster
 // time in ms, 0 unless it is agreed.
 type reply struct{ system, cluster store.Time }
 
@@ -33,14 +32,14 @@ func (r *reply) wire(c *wire.Coder) {
 	wire.U64(c, &r.cluster)
 }
 
-func (c *Clock) serve(context.Context, fabric.Peer, *fabric.Message) (*fabric.Message, error) {
+func (c *Clock) serve(context.Context, fabric.Peer, *pb.Empty) ([]byte, error) {
 	r := reply{system: store.TimeOf(c.System())}
 	if c.state.Load().trust == agreed {
 		r.cluster = store.TimeOf(c.Now())
 	}
 	w := wire.NewWriter(formats.Newest)
 	r.wire(w)
-	return &fabric.Message{Head: w.B}, nil
+	return w.B, nil
 }
 
 // reading is one node's clocks, as origins; see [state].
@@ -63,14 +62,13 @@ func (c *Clock) readPeer(ctx context.Context, node placement.NodeID) *reading {
 	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
 	before := time.Since(c.start)
-	msg, err := c.cfg.Fabric.Call(ctx, node, MethodRead, &fabric.Message{Idempotent: true})
+	msg, err := rpc.ClockRead.Call(ctx, c.cfg.Fabric, node, nil)
 	if err != nil {
 		return nil
 	}
-	defer msg.Release()
 	slack := (time.Since(c.start) - before) / 2
 	var r reply
-	if 2*slack > pollTimeout || formats.Decode(msg.Head, r.wire, store.KindInternal, "clock reading") != nil {
+	if 2*slack > pollTimeout || formats.Decode(msg, r.wire, store.KindInternal, "clock reading") != nil {
 		return nil
 	}
 	out := &reading{node: node, origin: r.system.Std().Add(-before - slack), slack: slack}

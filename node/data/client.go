@@ -4,11 +4,10 @@ import (
 	"context"
 	"encoding/binary"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/cairn-storage/cairn/internal/capacity"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -22,83 +21,49 @@ type Client struct {
 // NewClient returns a client that calls over f.
 func NewClient(f fabric.Fabric) *Client { return &Client{fabric: f} }
 
-// call sends a request without a body and decodes the reply's head.
-func (c *Client) call(ctx context.Context, to placement.NodeID, m fabric.Method, req, reply proto.Message) error {
-	head, err := proto.Marshal(req)
-	if err != nil {
-		return store.Errorf(store.KindInvalid, "data call", "%w", err)
-	}
-	msg, err := c.fabric.Call(ctx, to, m, &fabric.Message{Head: head})
-	if err != nil {
-		return err
-	}
-	defer msg.Release()
-	if reply == nil {
-		return nil
-	}
-	return badReply(to, proto.Unmarshal(msg.Head, reply))
-}
-
-func badReply(to placement.NodeID, err error) error {
-	if err == nil {
-		return nil
-	}
-	return store.Errorf(store.KindInternal, "data call", "reply of node %d: %w", to, err)
-}
-
 // Write stores a shard; see [disk.Disk.Write]. The row's generation is gen, and
 // crc is the [disk.CRC] of body.
 func (c *Client) Write(ctx context.Context, to placement.NodeID, d placement.DiskID, sh disk.Shard, gen uint32, body []byte, crc uint32) error {
-	head, err := proto.Marshal(&pb.WriteShardRequest{
+	req := &pb.WriteShardRequest{
 		Disk: uint32(d), Gen: gen, Blob: sh.Blob[:], Shard: uint32(sh.Index), K: uint32(sh.K), M: uint32(sh.M),
 		BlobLen: sh.BlobLen, OwnerNs: uint64(sh.Owner.NS), OwnerKey: sh.Owner.Key, Crc: crc,
-	})
-	if err != nil {
-		return store.Errorf(store.KindInvalid, "write shard", "%w", err)
 	}
-	method := MethodWrite
+	method := rpc.DataWrite
 	if capacity.UsesReserve(ctx) {
-		method = MethodWriteReserve
+		method = rpc.DataWriteReserve
 	}
-	msg, err := c.fabric.Call(ctx, to, method, &fabric.Message{Head: head, Body: [][]byte{body}, Idempotent: true})
-	msg.Release()
+	_, err := method.Call(ctx, c.fabric, to, rpc.Bulk[*pb.WriteShardRequest]{Head: req, Body: [][]byte{body}})
 	return err
 }
 
 // Read returns n bytes of a shard from off, checked here. The caller releases
 // them. Errors as [disk.Disk.Read].
 func (c *Client) Read(ctx context.Context, to placement.NodeID, d placement.DiskID, id disk.ShardID, off, n int) (*store.Bytes, error) {
-	head, err := proto.Marshal(&pb.ReadShardRequest{
+	req := &pb.ReadShardRequest{
 		Disk: uint32(d), Blob: id.Blob[:], Shard: uint32(id.Index), Off: uint32(off), Len: uint32(n),
-	})
-	if err != nil {
-		return nil, store.Errorf(store.KindInvalid, "read shard", "%w", err)
 	}
-	msg, err := c.fabric.Call(ctx, to, MethodRead, &fabric.Message{Head: head, Idempotent: true})
+	msg, err := rpc.DataRead.Call(ctx, c.fabric, to, req)
 	if err != nil {
-		return nil, err
-	}
-	var reply pb.ReadShardReply
-	if err := badReply(to, proto.Unmarshal(msg.Head, &reply)); err != nil {
-		msg.Release()
 		return nil, err
 	}
 	// A disk of this node has just checked the same memory.
-	if msg.BodyLen() != n || to != c.fabric.Self() && disk.CRC(msg.Body...) != reply.Crc {
+	if msg.BodyLen() != n || to != c.fabric.Self() && disk.CRC(msg.Body...) != msg.Head.Crc {
 		msg.Release()
 		return nil, store.Errorf(store.KindCorrupt, "read shard", "the reply from node %d was corrupted in transit", to)
 	}
-	return store.NewBytes(msg.Body, msg.Release).WithCRC(reply.Crc), nil
+	return store.NewBytes(msg.Body, msg.Free).WithCRC(msg.Head.Crc), nil
 }
 
 // Describe returns what a shard's record says of it.
 func (c *Client) Describe(ctx context.Context, to placement.NodeID, d placement.DiskID, id disk.ShardID) (disk.Shard, error) {
-	var r pb.DescribeShardReply
-	err := c.call(ctx, to, MethodDescribe, &pb.DescribeShardRequest{Disk: uint32(d), Blob: id.Blob[:], Shard: uint32(id.Index)}, &r)
+	r, err := rpc.DataDescribe.Call(ctx, c.fabric, to, &pb.DescribeShardRequest{Disk: uint32(d), Blob: id.Blob[:], Shard: uint32(id.Index)})
+	if err != nil {
+		return disk.Shard{ShardID: id}, err
+	}
 	return disk.Shard{
 		ShardID: id, K: uint8(r.K), M: uint8(r.M), BlobLen: r.BlobLen,
 		Owner: store.Owner{NS: store.NS(r.OwnerNs), Key: r.OwnerKey},
-	}, err
+	}, nil
 }
 
 // Delete removes all shards of the blobs; see [disk.Disk.Delete].
@@ -107,18 +72,21 @@ func (c *Client) Delete(ctx context.Context, to placement.NodeID, d placement.Di
 	for _, b := range blobs {
 		ids = append(ids, b[:]...)
 	}
-	return c.call(ctx, to, MethodDelete, &pb.DeleteBlobsRequest{Disk: uint32(d), Blobs: ids}, nil)
+	_, err := rpc.DataDelete.Call(ctx, c.fabric, to, &pb.DeleteBlobsRequest{Disk: uint32(d), Blobs: ids})
+	return err
 }
 
 // DropTombstone lets a disk take shards of a blob again; see [disk.Disk.DropTombstone]. Nodes of
 // releases before cluster version 4 reject the call, and keep the tombstone until it expires.
 func (c *Client) DropTombstone(ctx context.Context, to placement.NodeID, d placement.DiskID, blob store.BlobID) error {
-	return c.call(ctx, to, MethodDropTombstone, &pb.DeleteBlobsRequest{Disk: uint32(d), Blobs: blob[:]}, nil)
+	_, err := rpc.DataDropTombstone.Call(ctx, c.fabric, to, &pb.DeleteBlobsRequest{Disk: uint32(d), Blobs: blob[:]})
+	return err
 }
 
 // Fence makes a disk refuse writes of a group under rows older than gen.
 func (c *Client) Fence(ctx context.Context, to placement.NodeID, d placement.DiskID, pg placement.PGID, gen uint32) error {
-	return c.call(ctx, to, MethodFence, &pb.FenceRequest{Disk: uint32(d), Pg: uint32(pg), Gen: gen}, nil)
+	_, err := rpc.DataFence.Call(ctx, c.fabric, to, &pb.FenceRequest{Disk: uint32(d), Pg: uint32(pg), Gen: gen})
+	return err
 }
 
 // List returns a page of a group's shards and tombstones behind after; see
@@ -128,8 +96,8 @@ func (c *Client) List(ctx context.Context, to placement.NodeID, d placement.Disk
 	if after != (store.BlobID{}) {
 		req.After = after[:]
 	}
-	var r pb.ListShardsReply
-	if err := c.call(ctx, to, MethodList, req, &r); err != nil {
+	r, err := rpc.DataList.Call(ctx, c.fabric, to, req)
+	if err != nil {
 		return nil, false, err
 	}
 	if len(r.Entries)%entryLen != 0 {
@@ -147,8 +115,8 @@ func (c *Client) List(ctx context.Context, to placement.NodeID, d placement.Disk
 
 // Digest returns the digests of a group's hours; see [disk.Disk.Digest].
 func (c *Client) Digest(ctx context.Context, to placement.NodeID, d placement.DiskID, pg placement.PGID) ([]disk.HourDigest, error) {
-	var r pb.DigestReply
-	if err := c.call(ctx, to, MethodDigest, &pb.DigestRequest{Disk: uint32(d), Pg: uint32(pg)}, &r); err != nil {
+	r, err := rpc.DataDigest.Call(ctx, c.fabric, to, &pb.DigestRequest{Disk: uint32(d), Pg: uint32(pg)})
+	if err != nil {
 		return nil, err
 	}
 	if len(r.Hours)%hourLen != 0 {

@@ -5,12 +5,11 @@ import (
 	"encoding/binary"
 	"math"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/cairn-storage/cairn/internal/arena"
 	"github.com/cairn-storage/cairn/internal/capacity"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -22,18 +21,6 @@ const (
 	entryLen = 16 + 1 + 1 + 4
 	hourLen  = 4 + 4 + 16
 )
-
-func decode(req *fabric.Message, m proto.Message) error {
-	if err := proto.Unmarshal(req.Head, m); err != nil {
-		return store.Errorf(store.KindInvalid, "data call", "%w", err)
-	}
-	return nil
-}
-
-func encode(m proto.Message) (*fabric.Message, error) {
-	head, err := proto.Marshal(m)
-	return &fabric.Message{Head: head}, err
-}
 
 func blobID(b []byte) (store.BlobID, error) {
 	if len(b) != len(store.BlobID{}) {
@@ -50,11 +37,8 @@ func shardID(blob []byte, shard uint32) (disk.ShardID, error) {
 	return disk.ShardID{Blob: id, Index: uint8(shard)}, err
 }
 
-func (s *Server) write(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	var r pb.WriteShardRequest
-	if err := decode(req, &r); err != nil {
-		return nil, err
-	}
+func (s *Server) write(ctx context.Context, _ fabric.Peer, req rpc.Bulk[*pb.WriteShardRequest]) (*pb.Empty, error) {
+	r := req.Head
 	d, err := s.disk(r.Disk)
 	if err != nil {
 		return nil, err
@@ -76,50 +60,40 @@ func (s *Server) write(ctx context.Context, _ fabric.Peer, req *fabric.Message) 
 	if err := d.Write(ctx, sh, r.Gen, req.Body, r.Crc); err != nil {
 		return nil, err
 	}
-	return &fabric.Message{}, nil
+	return nil, nil
 }
 
-// MethodWriteReserve is [MethodWrite] with [capacity.WithReserve].
-const MethodWriteReserve fabric.Method = 0x0410
-
-func (s *Server) writeReserve(ctx context.Context, from fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
+func (s *Server) writeReserve(ctx context.Context, from fabric.Peer, req rpc.Bulk[*pb.WriteShardRequest]) (*pb.Empty, error) {
 	return s.write(capacity.WithReserve(ctx), from, req)
 }
 
 // read answers with the bytes in a buffer of the arena, which the fabric frees
 // once they are sent.
-func (s *Server) read(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	var r pb.ReadShardRequest
-	if err := decode(req, &r); err != nil {
-		return nil, err
-	}
+func (s *Server) read(ctx context.Context, _ fabric.Peer, r *pb.ReadShardRequest) (rpc.Bulk[*pb.ReadShardReply], error) {
+	var none rpc.Bulk[*pb.ReadShardReply]
 	d, err := s.disk(r.Disk)
 	if err != nil {
-		return nil, err
+		return none, err
 	}
 	id, err := shardID(r.Blob, r.Shard)
 	if err != nil {
-		return nil, err
+		return none, err
 	}
 	if r.Len > disk.MaxShard || r.Off > disk.MaxShard {
-		return nil, store.Errorf(store.KindInvalid, "read shard", "bytes %d+%d", r.Off, r.Len)
+		return none, store.Errorf(store.KindInvalid, "read shard", "bytes %d+%d", r.Off, r.Len)
 	}
-	return d.query(func() (*fabric.Message, error) {
+	return query(d, func() (rpc.Bulk[*pb.ReadShardReply], error) {
 		body, crc, err := d.Read(ctx, id, int(r.Off), int(r.Len))
 		if err != nil {
-			return nil, err
+			return none, err
 		}
-		reply, err := encode(&pb.ReadShardReply{Crc: crc})
-		reply.Body, reply.OnFree = [][]byte{body}, func() { arena.Put(body) }
-		return reply, err
+		return rpc.Bulk[*pb.ReadShardReply]{
+			Head: &pb.ReadShardReply{Crc: crc}, Body: [][]byte{body}, Free: func() { arena.Put(body) },
+		}, nil
 	})
 }
 
-func (s *Server) describe(_ context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	var r pb.DescribeShardRequest
-	if err := decode(req, &r); err != nil {
-		return nil, err
-	}
+func (s *Server) describe(_ context.Context, _ fabric.Peer, r *pb.DescribeShardRequest) (*pb.DescribeShardReply, error) {
 	d, err := s.disk(r.Disk)
 	if err != nil {
 		return nil, err
@@ -128,22 +102,18 @@ func (s *Server) describe(_ context.Context, _ fabric.Peer, req *fabric.Message)
 	if err != nil {
 		return nil, err
 	}
-	return d.query(func() (*fabric.Message, error) {
+	return query(d, func() (*pb.DescribeShardReply, error) {
 		sh, _, err := d.Describe(id)
 		if err != nil {
 			return nil, err
 		}
-		return encode(&pb.DescribeShardReply{
+		return &pb.DescribeShardReply{
 			K: uint32(sh.K), M: uint32(sh.M), BlobLen: sh.BlobLen, OwnerNs: uint64(sh.Owner.NS), OwnerKey: sh.Owner.Key,
-		})
+		}, nil
 	})
 }
 
-func (s *Server) remove(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	var r pb.DeleteBlobsRequest
-	if err := decode(req, &r); err != nil {
-		return nil, err
-	}
+func (s *Server) remove(ctx context.Context, _ fabric.Peer, r *pb.DeleteBlobsRequest) (*pb.Empty, error) {
 	d, err := s.disk(r.Disk)
 	if err != nil {
 		return nil, err
@@ -156,14 +126,10 @@ func (s *Server) remove(ctx context.Context, _ fabric.Peer, req *fabric.Message)
 	for b := r.Blobs; len(b) > 0; b = b[n:] {
 		blobs = append(blobs, store.BlobID(b))
 	}
-	return d.change(func() error { return d.Delete(ctx, blobs) })
+	return nil, d.change(func() error { return d.Delete(ctx, blobs) })
 }
 
-func (s *Server) dropTombstone(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	var r pb.DeleteBlobsRequest
-	if err := decode(req, &r); err != nil {
-		return nil, err
-	}
+func (s *Server) dropTombstone(ctx context.Context, _ fabric.Peer, r *pb.DeleteBlobsRequest) (*pb.Empty, error) {
 	d, err := s.disk(r.Disk)
 	if err != nil {
 		return nil, err
@@ -171,29 +137,21 @@ func (s *Server) dropTombstone(ctx context.Context, _ fabric.Peer, req *fabric.M
 	if len(r.Blobs) != len(store.BlobID{}) {
 		return nil, store.Errorf(store.KindInvalid, "drop tombstone", "blob id of %d bytes", len(r.Blobs))
 	}
-	return d.change(func() error { return d.DropTombstone(ctx, store.BlobID(r.Blobs)) })
+	return nil, d.change(func() error { return d.DropTombstone(ctx, store.BlobID(r.Blobs)) })
 }
 
-func (s *Server) fence(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	var r pb.FenceRequest
-	if err := decode(req, &r); err != nil {
-		return nil, err
-	}
+func (s *Server) fence(ctx context.Context, _ fabric.Peer, r *pb.FenceRequest) (*pb.Empty, error) {
 	d, err := s.disk(r.Disk)
 	if err != nil {
 		return nil, err
 	}
-	return d.change(func() error {
+	return nil, d.change(func() error {
 		_, err := d.Fence(ctx, r.Pg, r.Gen)
 		return err
 	})
 }
 
-func (s *Server) list(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	var r pb.ListShardsRequest
-	if err := decode(req, &r); err != nil {
-		return nil, err
-	}
+func (s *Server) list(ctx context.Context, _ fabric.Peer, r *pb.ListShardsRequest) (*pb.ListShardsReply, error) {
 	d, err := s.disk(r.Disk)
 	if err != nil {
 		return nil, err
@@ -204,10 +162,10 @@ func (s *Server) list(ctx context.Context, _ fabric.Peer, req *fabric.Message) (
 			return nil, err
 		}
 	}
-	return d.query(func() (*fabric.Message, error) { return listShards(ctx, d.Disk, &r, after) })
+	return query(d, func() (*pb.ListShardsReply, error) { return listShards(ctx, d.Disk, r, after) })
 }
 
-func listShards(ctx context.Context, d *disk.Disk, r *pb.ListShardsRequest, after store.BlobID) (*fabric.Message, error) {
+func listShards(ctx context.Context, d *disk.Disk, r *pb.ListShardsRequest, after store.BlobID) (*pb.ListShardsReply, error) {
 	entries, more, err := d.List(ctx, r.Pg, after, int(min(r.Limit, disk.MaxList)), true)
 	if err != nil {
 		return nil, err
@@ -217,22 +175,18 @@ func listShards(ctx context.Context, d *disk.Disk, r *pb.ListShardsRequest, afte
 		out = append(append(out, e.Blob[:]...), e.Index, byte(e.State))
 		out = binary.BigEndian.AppendUint32(out, e.Len)
 	}
-	return encode(&pb.ListShardsReply{Entries: out, More: more})
+	return &pb.ListShardsReply{Entries: out, More: more}, nil
 }
 
-func (s *Server) digest(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	var r pb.DigestRequest
-	if err := decode(req, &r); err != nil {
-		return nil, err
-	}
+func (s *Server) digest(ctx context.Context, _ fabric.Peer, r *pb.DigestRequest) (*pb.DigestReply, error) {
 	d, err := s.disk(r.Disk)
 	if err != nil {
 		return nil, err
 	}
-	return d.query(func() (*fabric.Message, error) { return digestGroup(ctx, d.Disk, r.Pg) })
+	return query(d, func() (*pb.DigestReply, error) { return digestGroup(ctx, d.Disk, r.Pg) })
 }
 
-func digestGroup(ctx context.Context, d *disk.Disk, pg uint32) (*fabric.Message, error) {
+func digestGroup(ctx context.Context, d *disk.Disk, pg uint32) (*pb.DigestReply, error) {
 	hours, err := d.Digest(ctx, pg)
 	if err != nil {
 		return nil, err
@@ -243,5 +197,5 @@ func digestGroup(ctx context.Context, d *disk.Disk, pg uint32) (*fabric.Message,
 		out = binary.BigEndian.AppendUint32(out, h.Blobs)
 		out = append(out, h.Xor[:]...)
 	}
-	return encode(&pb.DigestReply{Hours: out})
+	return &pb.DigestReply{Hours: out}, nil
 }

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/node/data/disk"
-	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -75,47 +74,50 @@ func (m *member) hungError() error {
 
 // change runs a call that changes the disk, unless the disk hangs. If it begins to hang during
 // the call, the outcome is unknown, as after a timeout.
-func (m *member) change(call func() error) (*fabric.Message, error) {
+func (m *member) change(call func() error) error {
 	if m.hung() {
-		return nil, m.hungError()
+		return m.hungError()
 	}
-	reply, _, err := m.abandonIfHung(func() (*fabric.Message, error) { return &fabric.Message{}, call() })
-	return reply, err
+	_, _, err := abandonIfHung(m, func() (any, error) { return nil, call() })
+	return err
 }
 
 // query runs a call that only reads. While a hung disk holds one up, no further one is started.
-func (m *member) query(call func() (*fabric.Message, error)) (*fabric.Message, error) {
+func query[R any](m *member, call func() (R, error)) (R, error) {
 	if !m.hung() {
 		return call()
 	}
 	if m.hang.overdue.Load() > 0 {
-		return nil, m.hungError()
+		var none R
+		return none, m.hungError()
 	}
-	reply, late, err := m.abandonIfHung(call)
+	reply, late, err := abandonIfHung(m, call)
 	if late != nil {
 		m.hang.overdue.Add(1)
 		go func() {
 			defer m.hang.overdue.Add(-1)
 			r := <-late
-			r.reply.Release()
+			if bulk, ok := any(r.reply).(interface{ Release() }); ok {
+				bulk.Release()
+			}
 		}()
 	}
 	return reply, err
 }
 
-type callResult struct {
-	reply *fabric.Message
+type callResult[R any] struct {
+	reply R
 	err   error
 }
 
 // abandonIfHung waits for a call until it has taken hungTimeout and the disk is known to hang. Its
 // result then arrives on late. The call must not use the request's memory. Closing the disk waits
 // for it.
-func (m *member) abandonIfHung(call func() (*fabric.Message, error)) (reply *fabric.Message, late <-chan callResult, err error) {
-	done := make(chan callResult, 1)
+func abandonIfHung[R any](m *member, call func() (R, error)) (reply R, late <-chan callResult[R], err error) {
+	done := make(chan callResult[R], 1)
 	go func() {
 		reply, err := call()
-		done <- callResult{reply, err}
+		done <- callResult[R]{reply, err}
 	}()
 	for {
 		select {
@@ -124,7 +126,7 @@ func (m *member) abandonIfHung(call func() (*fabric.Message, error)) (reply *fab
 		case <-time.After(hungTimeout):
 		}
 		if m.hung() {
-			return nil, done, m.hungError()
+			return reply, done, m.hungError()
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/arena"
 	"github.com/cairn-storage/cairn/node/data/disk"
-	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -48,25 +48,25 @@ func TestCallsAreAbandonedOnlyOnceTheDiskIsKnownToHang(t *testing.T) {
 		thawed, thaw := context.WithCancel(bg)
 		defer thaw()
 
-		_, err := m.change(func() error { <-thawed.Done(); return nil })
+		err := m.change(func() error { <-thawed.Done(); return nil })
 		require.Equal(t, ReasonHung, store.ReasonOf(err))
 		require.Zero(t, time.Since(known))
 
 		var started, freed atomic.Int32
-		read := func() (*fabric.Message, error) {
+		read := func() (rpc.Bulk[any], error) {
 			started.Add(1)
 			<-thawed.Done()
-			return &fabric.Message{OnFree: func() { freed.Add(1) }}, nil
+			return rpc.Bulk[any]{Free: func() { freed.Add(1) }}, nil
 		}
 		for range 3 {
-			_, err = m.query(read)
+			_, err = query(m, read)
 			require.Equal(t, ReasonHung, store.ReasonOf(err))
 		}
 		require.EqualValues(t, 1, started.Load(), "a stuck change holds up no read, a stuck read does")
 		thaw()
 		synctest.Wait()
 		require.EqualValues(t, 1, freed.Load())
-		_, err = m.query(read)
+		_, err = query(m, read)
 		require.NoError(t, err)
 	})
 }

@@ -13,22 +13,10 @@ import (
 	"github.com/cairn-storage/cairn/internal/diskfs"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
-)
-
-// Methods of the data service.
-const (
-	MethodWrite    fabric.Method = 0x0401
-	MethodRead     fabric.Method = 0x0402
-	MethodDescribe fabric.Method = 0x0403
-	MethodDelete   fabric.Method = 0x0404
-	MethodFence    fabric.Method = 0x0405
-	MethodList     fabric.Method = 0x0406
-	MethodDigest   fabric.Method = 0x0407
-
-	MethodDropTombstone fabric.Method = 0x0408
 )
 
 // Health is what a node says of one of its disks. Numbers go over the wire.
@@ -89,15 +77,15 @@ type member struct {
 func NewServer(f fabric.Fabric, log *slog.Logger) *Server {
 	life, cancel := context.WithCancel(context.Background())
 	s := &Server{log: log, self: f.Self(), life: life, cancel: cancel}
-	f.Handle(MethodWrite, s.write)
-	f.Handle(MethodWriteReserve, s.writeReserve)
-	f.Handle(MethodRead, s.read)
-	f.Handle(MethodDescribe, s.describe)
-	f.Handle(MethodDelete, s.remove)
-	f.Handle(MethodDropTombstone, s.dropTombstone)
-	f.Handle(MethodFence, s.fence)
-	f.Handle(MethodList, s.list)
-	f.Handle(MethodDigest, s.digest)
+	rpc.DataWrite.Handle(f, s.write)
+	rpc.DataWriteReserve.Handle(f, s.writeReserve)
+	rpc.DataRead.Handle(f, s.read)
+	rpc.DataDescribe.Handle(f, s.describe)
+	rpc.DataDelete.Handle(f, s.remove)
+	rpc.DataDropTombstone.Handle(f, s.dropTombstone)
+	rpc.DataFence.Handle(f, s.fence)
+	rpc.DataList.Handle(f, s.list)
+	rpc.DataDigest.Handle(f, s.digest)
 	return s
 }
 

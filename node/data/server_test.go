@@ -16,6 +16,7 @@ import (
 	"github.com/cairn-storage/cairn/internal/arena"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -206,7 +207,7 @@ func TestDamageOnTheWayIsNoticed(t *testing.T) {
 	sh := shard(2)
 	head, err := proto.Marshal(&pb.WriteShardRequest{Disk: uint32(dsk), Blob: sh.Blob[:], K: 1, BlobLen: 5, Crc: 1})
 	require.NoError(t, err)
-	_, err = r.fabric.Call(bg, holder, MethodWrite, &fabric.Message{Head: head, Body: [][]byte{body(5)}})
+	_, err = r.fabric.Call(bg, holder, rpc.DataWrite.Number, &fabric.Message{Head: head, Body: [][]byte{body(5)}})
 	require.Equal(t, "body-crc", store.ReasonOf(err))
 	states, err := r.disk.Has(bg, []disk.ShardID{{Blob: sh.Blob}})
 	require.NoError(t, err)
@@ -221,21 +222,21 @@ func TestMalformedRequestsAreRefused(t *testing.T) {
 		m   fabric.Method
 		req proto.Message
 	}{
-		"no blob id":        {MethodWrite, &pb.WriteShardRequest{Disk: 7, K: 1, BlobLen: 5, Crc: disk.CRC(five)}},
-		"shard beyond code": {MethodWrite, &pb.WriteShardRequest{Disk: 7, Blob: id[:], Shard: 2, K: 1, M: 1, BlobLen: 5, Crc: disk.CRC(five)}},
-		"code wraps round":  {MethodWrite, &pb.WriteShardRequest{Disk: 7, Blob: id[:], K: 0xffffff02, M: 0x101, BlobLen: 5, Crc: disk.CRC(five)}},
-		"huge blob":         {MethodWrite, &pb.WriteShardRequest{Disk: 7, Blob: id[:], K: 1, BlobLen: 1 << 30, Crc: disk.CRC(five)}},
-		"shard number":      {MethodRead, &pb.ReadShardRequest{Disk: 7, Blob: id[:], Shard: 257, Len: 1}},
-		"range":             {MethodRead, &pb.ReadShardRequest{Disk: 7, Blob: id[:], Off: 1 << 31, Len: 1}},
-		"no id":             {MethodDropTombstone, &pb.DeleteBlobsRequest{Disk: 7}},
-		"half an id":        {MethodDelete, &pb.DeleteBlobsRequest{Disk: 7, Blobs: id[:8]}},
-		"list from nowhere": {MethodList, &pb.ListShardsRequest{Disk: 7, Pg: 3, After: id[:3], Limit: 5}},
-		"list of nothing":   {MethodList, &pb.ListShardsRequest{Disk: 7, Pg: 3}},
+		"no blob id":        {rpc.DataWrite.Number, &pb.WriteShardRequest{Disk: 7, K: 1, BlobLen: 5, Crc: disk.CRC(five)}},
+		"shard beyond code": {rpc.DataWrite.Number, &pb.WriteShardRequest{Disk: 7, Blob: id[:], Shard: 2, K: 1, M: 1, BlobLen: 5, Crc: disk.CRC(five)}},
+		"code wraps round":  {rpc.DataWrite.Number, &pb.WriteShardRequest{Disk: 7, Blob: id[:], K: 0xffffff02, M: 0x101, BlobLen: 5, Crc: disk.CRC(five)}},
+		"huge blob":         {rpc.DataWrite.Number, &pb.WriteShardRequest{Disk: 7, Blob: id[:], K: 1, BlobLen: 1 << 30, Crc: disk.CRC(five)}},
+		"shard number":      {rpc.DataRead.Number, &pb.ReadShardRequest{Disk: 7, Blob: id[:], Shard: 257, Len: 1}},
+		"range":             {rpc.DataRead.Number, &pb.ReadShardRequest{Disk: 7, Blob: id[:], Off: 1 << 31, Len: 1}},
+		"no id":             {rpc.DataDropTombstone.Number, &pb.DeleteBlobsRequest{Disk: 7}},
+		"half an id":        {rpc.DataDelete.Number, &pb.DeleteBlobsRequest{Disk: 7, Blobs: id[:8]}},
+		"list from nowhere": {rpc.DataList.Number, &pb.ListShardsRequest{Disk: 7, Pg: 3, After: id[:3], Limit: 5}},
+		"list of nothing":   {rpc.DataList.Number, &pb.ListShardsRequest{Disk: 7, Pg: 3}},
 	} {
 		head, err := proto.Marshal(c.req)
 		require.NoError(t, err)
 		msg := &fabric.Message{Head: head}
-		if c.m == MethodWrite {
+		if c.m == rpc.DataWrite.Number {
 			msg.Body = [][]byte{five}
 		}
 		_, err = r.fabric.Call(bg, holder, c.m, msg)
@@ -268,7 +269,7 @@ func FuzzRequests(f *testing.F) {
 	}
 	r := newRig(f, disk.Options{})
 	f.Fuzz(func(t *testing.T, m uint8, head []byte) {
-		method := MethodWrite + fabric.Method(m%uint8(MethodDigest-MethodWrite+1))
+		method := rpc.DataWrite.Number + fabric.Method(m%uint8(rpc.DataDigest.Number-rpc.DataWrite.Number+1))
 		reply, err := r.fabric.Call(bg, holder, method, &fabric.Message{Head: head, Body: [][]byte{body(5)}})
 		if err == nil {
 			reply.Release()

@@ -50,7 +50,7 @@ func newPeerConns(addr string, cfg *tls.Config, r *reserve) *peerConns {
 // repeats those whose stream broke.
 func (p *peerConns) call(ctx context.Context, to placement.NodeID, m Method, req *Message) (*Message, error) {
 	var s *pooledStream
-	if req.Idempotent && ctx.Err() == nil && fitsStream(len(req.Head), req.BodyLen()) {
+	if req.PlainStream && ctx.Err() == nil && fitsStream(len(req.Head), req.BodyLen()) {
 		s = p.streams.take()
 	}
 	if s == nil {

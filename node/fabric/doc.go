@@ -6,8 +6,9 @@
 // A call has a small head (a protobuf message of the service) and a bulk body
 // (bytes that are never copied into a protobuf message). Calls are unary; what
 // is long is cut into pages by its service, so that it can be resumed.
+// Services make and serve calls through package rpc.
 //
-// Between processes, calls that are [Message.Idempotent] use a plain TLS stream when
+// Between processes, calls marked [Message.PlainStream] use a plain TLS stream when
 // one is idle (stream.go). gRPC carries the rest, and all calls to a release without streams.
 // Its connections draw on a reserve of descriptors when the process has no others (reserve.go).
 //

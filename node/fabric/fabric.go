@@ -7,9 +7,7 @@ import (
 	"github.com/cairn-storage/cairn/placement"
 )
 
-// Method numbers a call. Numbers go over the wire; each service owns a block
-// of 256: raft 0x01xx, root 0x02xx, meta 0x03xx, data 0x04xx, journal 0x05xx,
-// reports 0x06xx, processes of a service 0x07xx.
+// Method numbers a call on the wire. The services in proto/ assign the numbers.
 type Method uint16
 
 // Peer is the caller of a call, as authenticated by its certificate.
@@ -26,9 +24,9 @@ type Message struct {
 	OnFree  func() // called once by Release
 	release bool
 
-	// Idempotent marks a request that may be executed twice, and whose handler needs only the
-	// deadline, not the caller's cancellation. It can travel on a stream, which costs less than gRPC.
-	Idempotent bool
+	// PlainStream lets a request travel on a stream, which costs less than gRPC. It may then be
+	// executed twice, and its handler gets only the deadline, not the caller's cancellation.
+	PlainStream bool
 }
 
 // Release gives the body's memory back. Further calls do nothing. It is safe

@@ -45,7 +45,7 @@ func pair(t *testing.T, f func(t *testing.T, a, b fabric.Fabric)) {
 	})
 }
 
-func nodeTLS(t *testing.T, ca *pki.CA, id placement.NodeID) *tls.Config {
+func nodeTLS(t testing.TB, ca *pki.CA, id placement.NodeID) *tls.Config {
 	key, keyPEM, err := pki.NewKey()
 	require.NoError(t, err)
 	pub, err := pki.PublicKey(key)
@@ -57,7 +57,7 @@ func nodeTLS(t *testing.T, ca *pki.CA, id placement.NodeID) *tls.Config {
 	return creds.TLS()
 }
 
-func serve(t *testing.T, ca *pki.CA, id placement.NodeID) (*fabric.GRPC, string) {
+func serve(t testing.TB, ca *pki.CA, id placement.NodeID) (*fabric.GRPC, string) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	f := fabric.NewGRPC(id, nodeTLS(t, ca, id))

@@ -90,7 +90,7 @@ func (p *streamPair) cutStreams() {
 }
 
 func (p *streamPair) call(ctx context.Context, m fabric.Method, head []byte, body ...[]byte) (*fabric.Message, error) {
-	return p.a.Call(ctx, 2, m, &fabric.Message{Head: head, Body: body, Idempotent: true})
+	return p.a.Call(ctx, 2, m, &fabric.Message{Head: head, Body: body, PlainStream: true})
 }
 
 func (p *streamPair) awaitStream(t *testing.T) {

@@ -4,31 +4,23 @@ import (
 	"context"
 	"errors"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
 
-// MethodRepair asks the node that should have a shard to get it.
-const MethodRepair fabric.Method = 0x0480
-
 // maxAsked bounds the shards of one call.
 const maxAsked = 1024
 
 // Serve registers the call by which owed shards are brought in.
-func (f *Filler) Serve(fab fabric.Fabric) { fab.Handle(MethodRepair, f.repair) }
+func (f *Filler) Serve(fab fabric.Fabric) { rpc.FillRepair.Handle(fab, f.repair) }
 
 // repair brings the owed shards of some blobs to the disks of this node. It
 // answers with those that are there now.
-func (f *Filler) repair(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	var r pb.RepairRequest
-	if err := proto.Unmarshal(req.Head, &r); err != nil {
-		return nil, store.Errorf(store.KindInvalid, "repair shards", "%w", err)
-	}
+func (f *Filler) repair(ctx context.Context, _ fabric.Peer, r *pb.RepairRequest) (*pb.RepairReply, error) {
 	if len(r.Shards) > maxAsked {
 		return nil, store.Errorf(store.KindTooLarge, "repair shards", "%d shards, at most %d", len(r.Shards), maxAsked)
 	}
@@ -43,8 +35,7 @@ func (f *Filler) repair(ctx context.Context, _ fabric.Peer, req *fabric.Message)
 		}
 		reply.Done = append(reply.Done, done)
 	}
-	head, err := proto.Marshal(reply)
-	return &fabric.Message{Head: head}, err
+	return reply, nil
 }
 
 // repairOne brings one shard in, if its place is on this node.
@@ -70,18 +61,12 @@ func Ask(ctx context.Context, fab fabric.Fabric, to placement.NodeID, shards []d
 	for _, s := range shards {
 		req.Shards = append(req.Shards, &pb.ShardName{Blob: s.Blob[:], Shard: uint32(s.Index)})
 	}
-	head, err := proto.Marshal(req)
+	reply, err := rpc.FillRepair.Call(ctx, fab, to, req)
 	if err != nil {
 		return nil, "", err
 	}
-	msg, err := fab.Call(ctx, to, MethodRepair, &fabric.Message{Head: head})
-	if err != nil {
-		return nil, "", err
-	}
-	defer msg.Release()
-	var reply pb.RepairReply
-	if err := proto.Unmarshal(msg.Head, &reply); err != nil || len(reply.Done) != len(shards) {
-		return nil, "", store.Errorf(store.KindInternal, "repair shards", "reply of node %d: %v", to, err)
+	if len(reply.Done) != len(shards) {
+		return nil, "", store.Errorf(store.KindInternal, "repair shards", "node %d returned %d results for %d shards", to, len(reply.Done), len(shards))
 	}
 	return reply.Done, reply.LastError, nil
 }

@@ -8,11 +8,10 @@ import (
 	"sync"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/node/space"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
@@ -159,16 +158,11 @@ func ask(ctx context.Context, f fabric.Fabric, nodes []*pb.NodeRow) map[placemen
 
 func askOne(ctx context.Context, f fabric.Fabric, id placement.NodeID) *Report {
 	sent := time.Now()
-	msg, err := f.Call(ctx, id, MethodReport, &fabric.Message{})
+	r, err := rpc.HealthReport.Call(ctx, f, id, nil)
 	if err != nil {
 		return &Report{Err: err}
 	}
-	defer msg.Release()
 	rtt := time.Since(sent)
-	r := &pb.ReportReply{}
-	if err := proto.Unmarshal(msg.Head, r); err != nil {
-		return &Report{Err: err}
-	}
 	if r.Blocked {
 		return &Report{ReportReply: r, Err: errBlocked}
 	}

@@ -26,9 +26,6 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// MethodReport asks a node for its account of itself.
-const MethodReport fabric.Method = 0x0601
-
 // MirrorMovesFrom, followed by a path, is the mirror problem that a node reports until its mirror
 // has left that disk. Other nodes match it, so it must not change.
 const MirrorMovesFrom = "the mirror is moving from "

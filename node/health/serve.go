@@ -6,10 +6,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -31,7 +30,7 @@ type Server struct {
 // Serve registers the call that reports s.
 func Serve(f fabric.Fabric, s Source) *Server {
 	srv := &Server{source: s}
-	f.Handle(MethodReport, srv.handle)
+	rpc.HealthReport.Handle(f, srv.handle)
 	return srv
 }
 
@@ -53,7 +52,7 @@ func (s *Server) begin() bool {
 	return !s.closed
 }
 
-func (s *Server) handle(ctx context.Context, from fabric.Peer, _ *fabric.Message) (*fabric.Message, error) {
+func (s *Server) handle(ctx context.Context, from fabric.Peer, _ *pb.Empty) (*pb.ReportReply, error) {
 	if !s.begin() {
 		return nil, store.Errorf(store.KindUnavailable, "report", "the node is stopping")
 	}
@@ -69,8 +68,7 @@ func (s *Server) handle(ctx context.Context, from fabric.Peer, _ *fabric.Message
 	}
 	// The clocks are read last, so that they are as new as the answer.
 	r.ClockMs, r.ClusterMs = s.source.Clock.System().UnixMilli(), s.source.Clock.Now().UnixMilli()
-	head, err := proto.Marshal(r)
-	return &fabric.Message{Head: head}, err
+	return r, nil
 }
 
 // knowsBlocked reports whether a node reads [pb.ReportReply.Blocked]. Release 0.2.0 would take such a

@@ -6,14 +6,13 @@ import (
 	"sync"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/cairn-storage/cairn/internal/arena"
 	"github.com/cairn-storage/cairn/internal/rounds"
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/journal/holder"
 	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -38,30 +37,17 @@ func NewClient(f fabric.Fabric, view *root.View, live *root.Live) *Client {
 	return &Client{fabric: f, view: view, live: live, lanes: map[uint32]*lane{}, avoided: map[placement.DiskID]time.Time{}}
 }
 
-// call sends a request to the node of a holder and decodes the reply's head. The
-// caller releases the reply.
-func (c *Client) call(ctx context.Context, id uint32, m fabric.Method, req, reply proto.Message, body ...[]byte) (*fabric.Message, error) {
+// call sends a request to the node of a holder.
+func call[Q, R any](ctx context.Context, c *Client, id uint32, m *rpc.Method[Q, R], req Q) (reply R, err error) {
 	to := c.nodeOf(id)
 	if to == 0 {
-		return nil, &store.Error{Op: "call journal", Kind: store.KindUnavailable, Reason: data.ReasonNoDisk, Resource: fmt.Sprintf("holder %d", id)}
+		return reply, &store.Error{Op: "call journal", Kind: store.KindUnavailable, Reason: data.ReasonNoDisk, Resource: fmt.Sprintf("holder %d", id)}
 	}
-	head, err := proto.Marshal(req)
-	if err != nil {
-		return nil, store.Errorf(store.KindInvalid, "call journal", "%w", err)
-	}
-	msg, err := c.fabric.Call(ctx, to, m, &fabric.Message{Head: head, Body: body, Idempotent: m == MethodAppend || m == MethodSync})
+	reply, err = m.Call(ctx, c.fabric, to, req)
 	if err != nil {
 		c.failed(id, to, err)
-		return nil, err
 	}
-	if reply == nil {
-		return msg, nil
-	}
-	if err := proto.Unmarshal(msg.Head, reply); err != nil {
-		msg.Release()
-		return nil, badReply(id, "%w", err)
-	}
-	return msg, nil
+	return reply, err
 }
 
 // nodeOf returns the node that a holder's disk is on, 0 if there is no such disk.
@@ -123,12 +109,10 @@ func (c *Client) lane(id uint32) *lane {
 
 // Fence implements [store.Journals].
 func (c *Client) Fence(ctx context.Context, id uint32, l store.Log, epoch uint64) ([]store.HeldSegment, error) {
-	var r pb.FenceJournalReply
-	msg, err := c.call(ctx, id, MethodFence, &pb.FenceJournalRequest{Disk: id, Ns: uint64(l.NS), Num: l.Num, Epoch: epoch}, &r)
+	r, err := call(ctx, c, id, rpc.JournalFence, &pb.FenceJournalRequest{Disk: id, Ns: uint64(l.NS), Num: l.Num, Epoch: epoch})
 	if err != nil {
 		return nil, err
 	}
-	defer msg.Release()
 	var out []store.HeldSegment
 	for i, x := range r.Segments {
 		if x.Start == 0 || x.Last < x.Start-1 || i > 0 && x.Number <= out[i-1].Number {
@@ -142,15 +126,14 @@ func (c *Client) Fence(ctx context.Context, id uint32, l store.Log, epoch uint64
 // Read implements [store.Journals]. It copies what came, so that each body is in
 // one piece.
 func (c *Client) Read(ctx context.Context, id uint32, l store.Log, segment uint32, from uint64, max int) (*store.Records, error) {
-	var r pb.ReadJournalReply
-	msg, err := c.call(ctx, id, MethodRead, &pb.ReadJournalRequest{
+	msg, err := call(ctx, c, id, rpc.JournalRead, &pb.ReadJournalRequest{
 		Disk: id, Ns: uint64(l.NS), Num: l.Num, Segment: segment, From: from, Max: uint32(min(uint64(max), 1<<31)),
-	}, &r)
+	})
 	if err != nil {
 		return nil, err
 	}
 	defer msg.Release()
-	b := holder.Batch{LSN: from, Count: int(r.Count), Table: r.Table, Body: msg.Body}
+	b := holder.Batch{LSN: from, Count: int(msg.Head.Count), Table: msg.Head.Table, Body: msg.Body}
 	if err := b.Check(); err != nil {
 		return nil, store.Errorf(store.KindCorrupt, "read journal", "reply of holder %d: %w", id, err)
 	}
@@ -164,8 +147,7 @@ func (c *Client) Read(ctx context.Context, id uint32, l store.Log, segment uint3
 
 // Drop implements [store.Journals].
 func (c *Client) Drop(ctx context.Context, id uint32, l store.Log, last uint32) error {
-	msg, err := c.call(ctx, id, MethodDrop, &pb.DropJournalRequest{Disk: id, Ns: uint64(l.NS), Num: l.Num, Last: last}, nil)
-	msg.Release()
+	_, err := call(ctx, c, id, rpc.JournalDrop, &pb.DropJournalRequest{Disk: id, Ns: uint64(l.NS), Num: l.Num, Last: last})
 	return err
 }
 
@@ -174,12 +156,10 @@ func (c *Client) Logs(ctx context.Context, id uint32, after store.Log, max int) 
 	if c.view.Cluster().CollectionHeld { // logs are listed to be dropped, and a newer backup may need them
 		return nil, store.Errorf(store.KindUnavailable, "list journals", "garbage collection is suspended after a restore")
 	}
-	var r pb.ListJournalsReply
-	msg, err := c.call(ctx, id, MethodLogs, &pb.ListJournalsRequest{Disk: id, Ns: uint64(after.NS), Num: after.Num, Max: uint32(max)}, &r)
+	r, err := call(ctx, c, id, rpc.JournalLogs, &pb.ListJournalsRequest{Disk: id, Ns: uint64(after.NS), Num: after.Num, Max: uint32(max)})
 	if err != nil {
 		return nil, err
 	}
-	defer msg.Release()
 	if len(r.Ns) != len(r.Num) || len(r.Ns) > max {
 		return nil, badReply(id, "%d and %d halves of %d logs", len(r.Ns), len(r.Num), max)
 	}

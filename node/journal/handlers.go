@@ -3,35 +3,15 @@ package journal
 import (
 	"context"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/journal/holder"
+	"github.com/cairn-storage/cairn/node/rpc"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
 
 // maxLogs bounds a page of logs.
 const maxLogs = 10_000
-
-// request is one that names a holder.
-type request interface {
-	proto.Message
-	GetDisk() uint32
-}
-
-// open decodes a request and finds its holder.
-func (s *Server) open(req *fabric.Message, m request) (*holder.Holder, error) {
-	if err := proto.Unmarshal(req.Head, m); err != nil {
-		return nil, store.Errorf(store.KindInvalid, "journal call", "%w", err)
-	}
-	return s.holder(m.GetDisk())
-}
-
-func encode(m proto.Message) (*fabric.Message, error) {
-	head, err := proto.Marshal(m)
-	return &fabric.Message{Head: head}, err
-}
 
 func logOf(m interface {
 	GetNs() uint64
@@ -42,9 +22,9 @@ func logOf(m interface {
 
 // append runs the appends of several logs, and answers with an error for each if
 // any has one.
-func (s *Server) append(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	var r pb.AppendJournalRequest
-	h, err := s.open(req, &r)
+func (s *Server) append(ctx context.Context, _ fabric.Peer, req rpc.Bulk[*pb.AppendJournalRequest]) (*pb.AppendJournalReply, error) {
+	r := req.Head
+	h, err := s.holder(r.Disk)
 	if err != nil {
 		return nil, err
 	}
@@ -60,27 +40,26 @@ func (s *Server) append(ctx context.Context, _ fabric.Peer, req *fabric.Message)
 			reply.Errors[i] = store.AppendError(nil, err)
 		}
 	}
-	return encode(&reply)
+	return &reply, nil
 }
 
-func (s *Server) sync(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	h, err := s.open(req, &pb.SyncJournalRequest{})
+func (s *Server) sync(ctx context.Context, _ fabric.Peer, r *pb.SyncJournalRequest) (*pb.SyncJournalReply, error) {
+	h, err := s.holder(r.Disk)
 	if err != nil {
 		return nil, err
 	}
 	if err := h.Sync(ctx); err != nil {
 		return nil, err
 	}
-	return encode(&pb.SyncJournalReply{Life: h.Life()})
+	return &pb.SyncJournalReply{Life: h.Life()}, nil
 }
 
-func (s *Server) fence(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	var r pb.FenceJournalRequest
-	h, err := s.open(req, &r)
+func (s *Server) fence(ctx context.Context, _ fabric.Peer, r *pb.FenceJournalRequest) (*pb.FenceJournalReply, error) {
+	h, err := s.holder(r.Disk)
 	if err != nil {
 		return nil, err
 	}
-	held, err := h.Fence(ctx, logOf(&r), r.Epoch)
+	held, err := h.Fence(ctx, logOf(r), r.Epoch)
 	if err != nil {
 		return nil, err
 	}
@@ -88,44 +67,42 @@ func (s *Server) fence(ctx context.Context, _ fabric.Peer, req *fabric.Message) 
 	for _, x := range held {
 		reply.Segments = append(reply.Segments, &pb.HeldSegment{Number: x.Number, Start: x.Start, Last: x.Last, Whole: x.Whole})
 	}
-	return encode(&reply)
+	return &reply, nil
 }
 
 // read answers with bodies in buffers of the arena, which the fabric frees once
 // they are sent.
-func (s *Server) read(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	var r pb.ReadJournalRequest
-	h, err := s.open(req, &r)
+func (s *Server) read(ctx context.Context, _ fabric.Peer, r *pb.ReadJournalRequest) (rpc.Bulk[*pb.ReadJournalReply], error) {
+	var none rpc.Bulk[*pb.ReadJournalReply]
+	h, err := s.holder(r.Disk)
 	if err != nil {
-		return nil, err
+		return none, err
 	}
-	b, free, err := h.Read(ctx, logOf(&r), r.Segment, r.From, int(r.Max))
+	b, free, err := h.Read(ctx, logOf(r), r.Segment, r.From, int(r.Max))
 	if err != nil {
-		return nil, err
+		return none, err
 	}
-	reply, err := encode(&pb.ReadJournalReply{Count: uint32(b.Count), Table: b.Table})
-	reply.Body, reply.OnFree = b.Body, free
-	return reply, err
+	return rpc.Bulk[*pb.ReadJournalReply]{
+		Head: &pb.ReadJournalReply{Count: uint32(b.Count), Table: b.Table}, Body: b.Body, Free: free,
+	}, nil
 }
 
-func (s *Server) drop(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	var r pb.DropJournalRequest
-	h, err := s.open(req, &r)
+func (s *Server) drop(ctx context.Context, _ fabric.Peer, r *pb.DropJournalRequest) (*pb.Empty, error) {
+	h, err := s.holder(r.Disk)
 	if err != nil {
 		return nil, err
 	}
-	return &fabric.Message{}, h.Drop(ctx, logOf(&r), r.Last)
+	return nil, h.Drop(ctx, logOf(r), r.Last)
 }
 
-func (s *Server) logs(_ context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	var r pb.ListJournalsRequest
-	h, err := s.open(req, &r)
+func (s *Server) logs(_ context.Context, _ fabric.Peer, r *pb.ListJournalsRequest) (*pb.ListJournalsReply, error) {
+	h, err := s.holder(r.Disk)
 	if err != nil {
 		return nil, err
 	}
 	var reply pb.ListJournalsReply
-	for _, l := range h.Logs(logOf(&r), int(min(r.Max, maxLogs))) {
+	for _, l := range h.Logs(logOf(r), int(min(r.Max, maxLogs))) {
 		reply.Ns, reply.Num = append(reply.Ns, uint64(l.NS)), append(reply.Num, l.Num)
 	}
-	return encode(&reply)
+	return &reply, nil
 }

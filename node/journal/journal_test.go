@@ -13,6 +13,7 @@ import (
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/journal/holder"
 	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/node/rpc"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/storetest"
@@ -206,7 +207,7 @@ func TestBadRepliesAreRefused(t *testing.T) {
 	client := NewClient(all[0], c.view, c.live)
 	var head proto.Message
 	var body []byte
-	for m := MethodAppend; m <= MethodLogs; m++ {
+	for m := rpc.JournalAppend.Number; m <= rpc.JournalLogs.Number; m++ {
 		all[1].Handle(m, func(context.Context, fabric.Peer, *fabric.Message) (*fabric.Message, error) {
 			b, err := proto.Marshal(head)
 			return &fabric.Message{Head: b, Body: [][]byte{body}}, err

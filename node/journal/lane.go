@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/rounds"
+	"github.com/cairn-storage/cairn/node/rpc"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -151,9 +152,7 @@ func (l *lane) send(ctx context.Context, all []*pending) {
 			body = append(body[:len(body):len(body)], p.body...)
 		}
 	}
-	var r pb.AppendJournalReply
-	msg, err := l.c.call(ctx, l.id, MethodAppend, req, &r, body...)
-	msg.Release()
+	r, err := call(ctx, l.c, l.id, rpc.JournalAppend, rpc.Bulk[*pb.AppendJournalRequest]{Head: req, Body: body})
 	if err == nil && len(r.Errors) != 0 && len(r.Errors) != len(all) {
 		err = badReply(l.id, "%d errors of %d appends", len(r.Errors), len(all))
 	}
@@ -171,9 +170,7 @@ const syncTime = time.Minute
 func (l *lane) sync() error {
 	ctx, cancel := context.WithTimeout(context.Background(), syncTime)
 	defer cancel()
-	var r pb.SyncJournalReply
-	msg, err := l.c.call(ctx, l.id, MethodSync, &pb.SyncJournalRequest{Disk: l.id}, &r)
-	msg.Release()
+	r, err := call(ctx, l.c, l.id, rpc.JournalSync, &pb.SyncJournalRequest{Disk: l.id})
 	if err == nil {
 		l.life.Store(r.Life)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -32,7 +33,7 @@ func TestAppendsShareCalls(t *testing.T) {
 	network.SetFaults(func(_, _ placement.NodeID, m fabric.Method) fabric.Fault {
 		mu.Lock()
 		defer mu.Unlock()
-		if m == MethodAppend {
+		if m == rpc.JournalAppend.Number {
 			calls++
 		}
 		return fabric.Fault{Delay: time.Millisecond}

@@ -15,19 +15,10 @@ import (
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/journal/holder"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
-)
-
-// Methods of the journal service.
-const (
-	MethodAppend fabric.Method = 0x0501
-	MethodSync   fabric.Method = 0x0502
-	MethodFence  fabric.Method = 0x0503
-	MethodRead   fabric.Method = 0x0504
-	MethodDrop   fabric.Method = 0x0505
-	MethodLogs   fabric.Method = 0x0506
 )
 
 // maintainEvery is how often holders put segments to rest and empty old files.
@@ -65,12 +56,12 @@ type member struct {
 func NewServer(f fabric.Fabric, fs vfs.FS, dir string, log *slog.Logger) *Server {
 	s := &Server{log: log, suspects: &suspects{fs: fs, dir: dir, log: log}}
 	s.life, s.cancel = context.WithCancel(context.Background())
-	f.Handle(MethodAppend, s.append)
-	f.Handle(MethodSync, s.sync)
-	f.Handle(MethodFence, s.fence)
-	f.Handle(MethodRead, s.read)
-	f.Handle(MethodDrop, s.drop)
-	f.Handle(MethodLogs, s.logs)
+	rpc.JournalAppend.Handle(f, s.append)
+	rpc.JournalSync.Handle(f, s.sync)
+	rpc.JournalFence.Handle(f, s.fence)
+	rpc.JournalRead.Handle(f, s.read)
+	rpc.JournalDrop.Handle(f, s.drop)
+	rpc.JournalLogs.Handle(f, s.logs)
 	return s
 }
 

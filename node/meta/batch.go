@@ -5,18 +5,13 @@ import (
 	"sync"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
-
-// methodDoBatch is [MethodDo] for several commands of one range. Only the members of a pack
-// use it, so all nodes know it.
-const methodDoBatch fabric.Method = 0x030a
 
 const (
 	// batchWait is how long a batch waits for the rest of a pack's commands, which may be for other ranges.
@@ -49,11 +44,11 @@ type batch struct {
 	cancel  context.CancelFunc // of the call
 
 	done  chan struct{}
-	reply pb.MetaDoBatchReply
+	reply *pb.MetaDoBatchReply
 	err   []byte // of the call, in its wire form: each caller gets a copy
 }
 
-// do sends a request of MethodDo once company requests have come, or after batchWait.
+// do sends a request of rpc.MetaDo once company requests have come, or after batchWait.
 func (s *batcher) do(ctx context.Context, key batchKey, company int, request []byte) ([]byte, error) {
 	b, i := s.join(ctx, key, company, request)
 	defer s.leave(key, b)
@@ -118,27 +113,19 @@ func (s *batcher) send(ctx context.Context, key batchKey, b *batch) {
 }
 
 func (s *batcher) call(ctx context.Context, to placement.NodeID, b *batch) error {
-	head, err := proto.Marshal(&b.request)
+	reply, err := rpc.MetaDoBatch.Call(ctx, s.fabric, to, &b.request)
 	if err != nil {
 		return err
 	}
-	reply, err := s.fabric.Call(ctx, to, methodDoBatch, &fabric.Message{Head: head, Idempotent: true})
-	if err != nil {
-		return err
-	}
-	defer reply.Release()
-	if err := proto.Unmarshal(reply.Head, &b.reply); err != nil || len(b.reply.Results) != len(b.request.Requests) {
-		return store.Errorf(store.KindInternal, "metadata call", "a malformed reply to a batch from node %d (%v)", to, err)
+	b.reply = reply
+	if len(b.reply.Results) != len(b.request.Requests) {
+		return store.Errorf(store.KindInternal, "metadata call", "a malformed reply to a batch from node %d", to)
 	}
 	return nil
 }
 
 // doBatch proposes commands together. Each has its own outcome.
-func (s *Server) doBatch(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	var in pb.MetaDoBatch
-	if err := decode(req, &in); err != nil {
-		return nil, err
-	}
+func (s *Server) doBatch(ctx context.Context, _ fabric.Peer, in *pb.MetaDoBatch) (*pb.MetaDoBatchReply, error) {
 	var (
 		out      pb.MetaDoBatchReply
 		group    *replica
@@ -166,6 +153,5 @@ func (s *Server) doBatch(ctx context.Context, _ fabric.Peer, req *fabric.Message
 			}
 		})
 	}
-	head, err := proto.Marshal(&out)
-	return &fabric.Message{Head: head}, err
+	return &out, nil
 }

@@ -41,14 +41,10 @@ func TestCommandsOfABatchShareAnEntryButNotTheirOutcome(t *testing.T) {
 		require.NoError(t, err)
 		in.Requests = append(in.Requests, request)
 	}
-	head, err := proto.Marshal(&in)
-	require.NoError(t, err)
 	for range 2 { // a stream may repeat it
 		before := b.g.Stats().Applied
-		reply, err := b.srv.doBatch(t.Context(), fabric.Peer{}, &fabric.Message{Head: head})
+		out, err := b.srv.doBatch(t.Context(), fabric.Peer{}, &in)
 		require.NoError(t, err)
-		var out pb.MetaDoBatchReply
-		require.NoError(t, proto.Unmarshal(reply.Head, &out))
 		require.Len(t, out.Results, 4)
 		require.Equal(t, "one", string(out.Results[0].Reply))
 		require.Equal(t, store.KindPrecondition, store.DecodeError(out.Results[1].Error).Kind)
@@ -63,7 +59,7 @@ func echo(t *testing.T) (*batcher, chan int) {
 	sizes := make(chan int, 10)
 	return newBatcher(handled{handler: func(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
 		var in pb.MetaDoBatch
-		assert.NoError(t, decode(req, &in))
+		assert.NoError(t, proto.Unmarshal(req.Head, &in))
 		sizes <- len(in.Requests)
 		select {
 		case <-time.After(time.Second):

@@ -14,20 +14,10 @@ import (
 	"github.com/cairn-storage/cairn/node/leader"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
-)
-
-// Methods of the metadata service.
-const (
-	MethodDo       fabric.Method = 0x0301
-	MethodAsk      fabric.Method = 0x0302
-	MethodUsed     fabric.Method = 0x0303
-	MethodExpected fabric.Method = 0x0304
-
-	// MethodDoReserve is MethodDo with [capacity.WithReserve]: it runs on a full disk.
-	MethodDoReserve fabric.Method = 0x0308
 )
 
 // againPause is how long a request for a range that is changing waits for a new map.
@@ -147,7 +137,7 @@ func (c *Client) run(ctx context.Context, r *pb.RangeRow, to placement.NodeID, n
 	if company > 1 && len(request) <= maxBatched && !capacity.UsesReserve(ctx) {
 		return c.batches.do(ctx, batchKey{to, r.Group, r.Id}, company, request)
 	}
-	return c.callRaw(ctx, to, doMethod(ctx), request)
+	return doMethod(ctx).Call(ctx, c.fabric, to, request)
 }
 
 // Ask answers a query at the leader of the owning group.
@@ -167,7 +157,7 @@ func (c *Client) ask(ctx context.Context, ns store.NS, key, query []byte) ([]byt
 		}
 	}
 	return c.routed(ctx, ns, key, func(ctx context.Context, r *pb.RangeRow, to placement.NodeID) ([]byte, error) {
-		return c.call(ctx, to, MethodAsk, &pb.MetaAskRequest{
+		return rpc.MetaAsk.Call(ctx, c.fabric, to, &pb.MetaAskRequest{
 			Group: r.Group, Range: r.Id, Gen: r.Gen, Ns: uint64(ns), Key: key, Query: query,
 		})
 	})
@@ -192,7 +182,7 @@ func (c *Client) Used(ctx context.Context, ns store.NS, key []byte, blobs []stor
 	}
 	used := make([]bool, len(blobs))
 	raw, err := c.routed(ctx, ns, key, func(ctx context.Context, r *pb.RangeRow, to placement.NodeID) ([]byte, error) {
-		return c.call(ctx, to, MethodUsed, &pb.MetaAskRequest{
+		return rpc.MetaUsed.Call(ctx, c.fabric, to, &pb.MetaAskRequest{
 			Group: r.Group, Range: r.Id, Gen: r.Gen, Ns: uint64(ns), Key: key, Query: query,
 		})
 	})
@@ -251,10 +241,10 @@ func (c *Client) send(ctx context.Context, to placement.NodeID, group uint32, na
 	if err != nil {
 		return nil, err
 	}
-	return c.callRaw(ctx, to, doMethod(ctx), request)
+	return doMethod(ctx).Call(ctx, c.fabric, to, request)
 }
 
-// doRequest encodes a request of MethodDo.
+// doRequest encodes a request of rpc.MetaDo.
 func doRequest(group uint32, name raftgroup.Command, cmd *pb.MetaCommand) ([]byte, error) {
 	raw, err := encodeCommand(cmd)
 	if err != nil {
@@ -267,28 +257,11 @@ func doRequest(group uint32, name raftgroup.Command, cmd *pb.MetaCommand) ([]byt
 	return head, nil
 }
 
-func doMethod(ctx context.Context) fabric.Method {
+func doMethod(ctx context.Context) *rpc.Method[[]byte, []byte] {
 	if capacity.UsesReserve(ctx) {
-		return MethodDoReserve
+		return rpc.MetaDoReserve
 	}
-	return MethodDo
-}
-
-func (c *Client) call(ctx context.Context, to placement.NodeID, m fabric.Method, req proto.Message) ([]byte, error) {
-	head, err := proto.Marshal(req)
-	if err != nil {
-		return nil, store.Errorf(store.KindInvalid, "metadata call", "%w", err)
-	}
-	return c.callRaw(ctx, to, m, head)
-}
-
-func (c *Client) callRaw(ctx context.Context, to placement.NodeID, m fabric.Method, head []byte) ([]byte, error) {
-	reply, err := c.fabric.Call(ctx, to, m, &fabric.Message{Head: head, Idempotent: true}) // a session applies a command once
-	if err != nil {
-		return nil, err
-	}
-	defer reply.Release()
-	return reply.Head, nil
+	return rpc.MetaDo
 }
 
 // routed runs try at the leader of the group that owns a key. A group that has

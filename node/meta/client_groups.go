@@ -3,17 +3,14 @@ package meta
 import (
 	"context"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/leader"
 	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
-
-const methodLayouts fabric.Method = 0x0306
 
 // atGroup runs try at the leader of a group.
 func (c *Client) atGroup(ctx context.Context, group uint32, try func(context.Context, placement.NodeID) error) error {
@@ -64,22 +61,16 @@ func (c *Client) reshape(ctx context.Context, ns store.NS, group uint32, force b
 // Layouts returns, linearizably, what a group has of a namespace. For namespace 0 it returns what it
 // has of all whose ranges have changed.
 func (c *Client) Layouts(ctx context.Context, group uint32, ns store.NS) ([]*pb.MetaLayout, error) {
-	var reply pb.MetaLayouts
+	var layouts []*pb.MetaLayout
 	err := c.atGroup(ctx, group, func(ctx context.Context, to placement.NodeID) error {
-		raw, err := c.call(ctx, to, methodLayouts, &pb.MetaAskRequest{Group: group, Ns: uint64(ns)})
-		if err != nil {
-			return err
-		}
-		return proto.Unmarshal(raw, &reply)
+		reply, err := rpc.MetaLayouts.Call(ctx, c.fabric, to, &pb.MetaAskRequest{Group: group, Ns: uint64(ns)})
+		layouts = reply.GetLayouts()
+		return err
 	})
-	return reply.Layouts, err
+	return layouts, err
 }
 
-func (s *Server) layouts(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	var q pb.MetaAskRequest
-	if err := decode(req, &q); err != nil {
-		return nil, err
-	}
+func (s *Server) layouts(ctx context.Context, _ fabric.Peer, q *pb.MetaAskRequest) (*pb.MetaLayouts, error) {
 	g, err := s.group(q.Group)
 	if err != nil {
 		return nil, err
@@ -95,5 +86,5 @@ func (s *Server) layouts(ctx context.Context, _ fabric.Peer, req *fabric.Message
 			reply.Layouts = append(reply.Layouts, layoutOf(ns, has.version, has.ranges))
 		}
 	}
-	return answer(proto.Marshal(&reply))
+	return &reply, nil
 }

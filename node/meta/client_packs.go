@@ -8,6 +8,7 @@ import (
 
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -22,7 +23,7 @@ func (c *Client) Fates(ctx context.Context, blobs []store.Owned) ([]*pb.Fate, er
 			return nil, err
 		}
 		return c.routed(ctx, store.NS(q.Ns), q.Keys[0].Key, func(ctx context.Context, r *pb.RangeRow, to placement.NodeID) ([]byte, error) {
-			return c.call(ctx, to, methodFates, &pb.MetaAskRequest{Group: r.Group, Range: r.Id, Gen: r.Gen, Ns: q.Ns, Key: q.Keys[0].Key, Query: query})
+			return rpc.MetaFates.Call(ctx, c.fabric, to, &pb.MetaAskRequest{Group: r.Group, Range: r.Id, Gen: r.Gen, Ns: q.Ns, Key: q.Keys[0].Key, Query: query})
 		})
 	})
 }

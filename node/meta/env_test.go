@@ -169,11 +169,7 @@ func (b *bench) do(c *pb.MetaCommand) ([]byte, error) {
 	require.NoError(b.t, err)
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	msg, err := b.srv.do(ctx, fabric.Peer{}, &fabric.Message{Head: head})
-	if err != nil {
-		return nil, err
-	}
-	return msg.Head, nil
+	return b.srv.do(ctx, fabric.Peer{}, head)
 }
 
 // run sends a command of the machine to the range.

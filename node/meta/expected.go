@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -17,7 +18,7 @@ func (c *Client) Expected(ctx context.Context, o store.Owner, blob store.BlobID,
 		return anyMember(blob, o.Key, func(m store.Owned) (bool, error) { return c.Expected(ctx, m.Owner, m.Blob, slot) })
 	}
 	raw, err := c.routed(ctx, o.NS, o.Key, func(ctx context.Context, r *pb.RangeRow, to placement.NodeID) ([]byte, error) {
-		return c.call(ctx, to, MethodExpected, &pb.MetaAskRequest{
+		return rpc.MetaExpected.Call(ctx, c.fabric, to, &pb.MetaAskRequest{
 			Group: r.Group, Range: r.Id, Gen: r.Gen, Ns: uint64(o.NS), Key: o.Key, Query: blob[:],
 		})
 	})
@@ -33,7 +34,7 @@ func (c *Client) Expected(ctx context.Context, o store.Owner, blob store.BlobID,
 }
 
 // expected answers with a mask of a blob's slots, u16.
-func (s *Server) expected(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
+func (s *Server) expected(ctx context.Context, _ fabric.Peer, req *pb.MetaAskRequest) ([]byte, error) {
 	q, err := s.question(req)
 	if err != nil {
 		return nil, err
@@ -42,7 +43,7 @@ func (s *Server) expected(ctx context.Context, _ fabric.Peer, req *fabric.Messag
 		return nil, store.Errorf(store.KindInvalid, "metadata call", "blob id of %d bytes", len(q.Query))
 	}
 	blob := store.BlobID(q.Query)
-	return answer(q.onSnapshot(ctx, q.group.ReadIndex, func(rd *reader) ([]byte, error) {
+	return q.onSnapshot(ctx, q.group.ReadIndex, func(rd *reader) ([]byte, error) {
 		named, err := q.machine.References(rd, q.Key, []store.BlobID{blob})
 		if err != nil || !named[0] {
 			return []byte{0, 0}, err
@@ -53,5 +54,5 @@ func (s *Server) expected(ctx context.Context, _ fabric.Peer, req *fabric.Messag
 			owed, err = decodeDebt(row)
 		}
 		return binary.BigEndian.AppendUint16(nil, ^owed), err
-	}))
+	})
 }

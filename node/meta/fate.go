@@ -12,8 +12,6 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-const methodFates fabric.Method = 0x0309
-
 // A blob that was repacked is retained, because the newest backups still refer to it although nobody has
 // changed its object. Its row of colRetained names the period in which that happened.
 const (
@@ -126,7 +124,7 @@ func (f *fsm) settle(tx *raftgroup.Txn, at store.Time, c *pb.MetaFates) ([]byte,
 }
 
 // fates is the query that tells them.
-func (s *Server) fates(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
+func (s *Server) fates(ctx context.Context, _ fabric.Peer, req *pb.MetaAskRequest) ([]byte, error) {
 	q, err := s.question(req)
 	if err != nil {
 		return nil, err
@@ -135,9 +133,9 @@ func (s *Server) fates(ctx context.Context, _ fabric.Peer, req *fabric.Message) 
 	if err := proto.Unmarshal(q.Query, &asked); err != nil {
 		return nil, store.Errorf(store.KindInvalid, "metadata call", "%w", err)
 	}
-	return answer(q.onSnapshot(ctx, q.group.ReadIndex, func(rd *reader) ([]byte, error) {
+	return q.onSnapshot(ctx, q.group.ReadIndex, func(rd *reader) ([]byte, error) {
 		return fates(rd, q.machine, &asked, q.group.Now(), false)
-	}))
+	})
 }
 
 // retire queues a pack whose members are all dead.

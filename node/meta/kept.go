@@ -4,19 +4,17 @@ import (
 	"context"
 
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
 
-// methodKept needs cluster version 4.
-const methodKept fabric.Method = 0x030b
-
 // Kept tells, linearizably, whether something outside the rows of key may name a blob; see
 // [store.Keeper]. It needs cluster version 4.
 func (c *Client) Kept(ctx context.Context, ns store.NS, key []byte, blob store.BlobID) (bool, error) {
 	raw, err := c.routed(ctx, ns, key, func(ctx context.Context, r *pb.RangeRow, to placement.NodeID) ([]byte, error) {
-		return c.call(ctx, to, methodKept, &pb.MetaAskRequest{
+		return rpc.MetaKept.Call(ctx, c.fabric, to, &pb.MetaAskRequest{
 			Group: r.Group, Range: r.Id, Gen: r.Gen, Ns: uint64(ns), Key: key, Query: blob[:],
 		})
 	})
@@ -30,7 +28,7 @@ func (c *Client) Kept(ctx context.Context, ns store.NS, key []byte, blob store.B
 }
 
 // kept answers [Client.Kept].
-func (s *Server) kept(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
+func (s *Server) kept(ctx context.Context, _ fabric.Peer, req *pb.MetaAskRequest) ([]byte, error) {
 	q, err := s.question(req)
 	if err != nil {
 		return nil, err
@@ -40,13 +38,13 @@ func (s *Server) kept(ctx context.Context, _ fabric.Peer, req *fabric.Message) (
 	}
 	keeper, ok := q.machine.(store.Keeper)
 	if !ok {
-		return answer([]byte{0}, nil)
+		return []byte{0}, nil
 	}
-	return answer(q.onSnapshot(ctx, q.group.ReadIndex, func(rd *reader) ([]byte, error) {
+	return q.onSnapshot(ctx, q.group.ReadIndex, func(rd *reader) ([]byte, error) {
 		kept, err := keeper.Keeps(rd, q.Key, store.BlobID(q.Query))
 		if kept {
 			return []byte{1}, err
 		}
 		return []byte{0}, err
-	}))
+	})
 }

@@ -7,13 +7,12 @@ import (
 	"slices"
 	"sync"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/cairn-storage/cairn/internal/capacity"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/leader"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/node/rpc"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/bells"
@@ -60,18 +59,18 @@ func NewServer(h *raftgroup.Host, view *root.View, f fabric.Fabric, log *slog.Lo
 	for _, m := range machines {
 		s.machines[m.Kind()] = m
 	}
-	f.Handle(MethodDo, s.do)
-	f.Handle(MethodDoReserve, func(ctx context.Context, from fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
+	rpc.MetaDo.Handle(f, s.do)
+	rpc.MetaDoReserve.Handle(f, func(ctx context.Context, from fabric.Peer, req []byte) ([]byte, error) {
 		return s.do(capacity.WithReserve(ctx), from, req)
 	})
-	f.Handle(methodDoBatch, s.doBatch)
-	f.Handle(MethodAsk, s.ask)
-	f.Handle(MethodUsed, s.used)
-	f.Handle(methodKept, s.kept)
-	f.Handle(MethodExpected, s.expected)
-	f.Handle(methodFates, s.fates)
-	f.Handle(methodSurvey, s.survey)
-	f.Handle(methodLayouts, s.layouts)
+	rpc.MetaDoBatch.Handle(f, s.doBatch)
+	rpc.MetaAsk.Handle(f, s.ask)
+	rpc.MetaUsed.Handle(f, s.used)
+	rpc.MetaKept.Handle(f, s.kept)
+	rpc.MetaExpected.Handle(f, s.expected)
+	rpc.MetaFates.Handle(f, s.fates)
+	rpc.MetaSurvey.Handle(f, s.survey)
+	rpc.MetaLayouts.Handle(f, s.layouts)
 	return s
 }
 
@@ -129,27 +128,16 @@ func (s *Server) group(id uint32) (*replica, error) {
 	return nil, moved("", "group %d is not on this node", id)
 }
 
-func decode(req *fabric.Message, m proto.Message) error {
-	if err := proto.Unmarshal(req.Head, m); err != nil {
-		return store.Errorf(store.KindInvalid, "metadata call", "%w", err)
-	}
-	return nil
-}
-
 // do proposes a command.
-func (s *Server) do(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	g, cmd, err := s.prepare(ctx, req.Head)
+func (s *Server) do(ctx context.Context, _ fabric.Peer, req []byte) ([]byte, error) {
+	g, cmd, err := s.prepare(ctx, req)
 	if err != nil {
 		return nil, err
 	}
-	reply, err := g.Propose(ctx, cmd)
-	if err != nil {
-		return nil, err
-	}
-	return &fabric.Message{Head: reply}, nil
+	return g.Propose(ctx, cmd)
 }
 
-// prepare checks a request of MethodDo, and returns its command once the range takes writes.
+// prepare checks a request of rpc.MetaDo, and returns its command once the range takes writes.
 func (s *Server) prepare(ctx context.Context, request []byte) (g *replica, cmd raftgroup.Command, err error) {
 	var r pb.MetaDoRequest
 	raw, err := unframe(request, &r)
@@ -216,7 +204,7 @@ func (s *Server) addMoved(run *pb.MetaRun) (changed bool) {
 }
 
 // ask answers a query on a linearizable snapshot.
-func (s *Server) ask(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
+func (s *Server) ask(ctx context.Context, _ fabric.Peer, req *pb.MetaAskRequest) ([]byte, error) {
 	q, err := s.question(req)
 	if err != nil {
 		return nil, err
@@ -226,21 +214,14 @@ func (s *Server) ask(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*
 	}
 	if w, ok := q.machine.(store.Waiter); ok {
 		if b, patience := w.Waits(q.Query); patience > 0 {
-			return answer(q.group.bells.Answer(ctx, bells.Bell{NS: store.NS(q.Ns), Number: b}, patience, read))
+			return q.group.bells.Answer(ctx, bells.Bell{NS: store.NS(q.Ns), Number: b}, patience, read)
 		}
 	}
-	return answer(read())
-}
-
-func answer(reply []byte, err error) (*fabric.Message, error) {
-	if err != nil {
-		return nil, err
-	}
-	return &fabric.Message{Head: reply}, nil
+	return read()
 }
 
 // used answers for each of some blobs whether a row of a key refers to it.
-func (s *Server) used(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
+func (s *Server) used(ctx context.Context, _ fabric.Peer, req *pb.MetaAskRequest) ([]byte, error) {
 	q, err := s.question(req)
 	if err != nil {
 		return nil, err
@@ -249,7 +230,7 @@ func (s *Server) used(ctx context.Context, _ fabric.Peer, req *fabric.Message) (
 	if err != nil {
 		return nil, err
 	}
-	return answer(q.onSnapshot(ctx, q.group.ReadIndex, func(rd *reader) ([]byte, error) {
+	return q.onSnapshot(ctx, q.group.ReadIndex, func(rd *reader) ([]byte, error) {
 		named, err := q.machine.References(rd, q.Key, blobs)
 		reply := make([]byte, len(named))
 		for i, yes := range named {
@@ -258,22 +239,19 @@ func (s *Server) used(ctx context.Context, _ fabric.Peer, req *fabric.Message) (
 			}
 		}
 		return reply, err
-	}))
+	})
 }
 
 // question is one about the rows of a range, and who is to answer it here.
 type question struct {
-	pb.MetaAskRequest
+	*pb.MetaAskRequest
 	group   *replica
 	machine store.Machine
 	root    *root.Client
 }
 
-func (s *Server) question(req *fabric.Message) (*question, error) {
-	q := &question{root: s.Root}
-	if err := decode(req, &q.MetaAskRequest); err != nil {
-		return nil, err
-	}
+func (s *Server) question(req *pb.MetaAskRequest) (*question, error) {
+	q := &question{MetaAskRequest: req, root: s.Root}
 	q.machine = s.machines[store.NS(q.Ns).Kind()]
 	if q.machine == nil {
 		return nil, store.Errorf(store.KindInvalid, "query", "namespace of kind %d", store.NS(q.Ns).Kind())

@@ -7,18 +7,15 @@ import (
 	"slices"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
 
 const (
-	methodSurvey fabric.Method = 0x0305
-
 	// measureTime is how long one survey measures the sizes of a group's ranges. The rest wait.
 	measureTime = 100 * time.Millisecond
 	// A survey names the topRanges largest and busiest ranges of a group, and smallRanges small ones.
@@ -28,28 +25,19 @@ const (
 
 // Survey asks a node for the size and the load of the groups that it leads.
 func (c *Client) Survey(ctx context.Context, node placement.NodeID, q *pb.MetaSurvey) (*pb.MetaSurveyReply, error) {
-	var reply pb.MetaSurveyReply
-	raw, err := c.call(ctx, node, methodSurvey, q)
-	if err != nil {
-		return nil, err
-	}
-	return &reply, proto.Unmarshal(raw, &reply)
+	return rpc.MetaSurvey.Call(ctx, c.fabric, node, q)
 }
 
-func (s *Server) survey(_ context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	var q pb.MetaSurvey
-	if err := decode(req, &q); err != nil {
-		return nil, err
-	}
+func (s *Server) survey(_ context.Context, _ fabric.Peer, q *pb.MetaSurvey) (*pb.MetaSurveyReply, error) {
 	reply := &pb.MetaSurveyReply{Short: s.host.Short()}
 	for _, g := range s.led() {
-		load, err := s.surveyGroup(g, &q)
+		load, err := s.surveyGroup(g, q)
 		if err != nil {
 			return nil, err
 		}
 		reply.Groups = append(reply.Groups, load)
 	}
-	return answer(proto.Marshal(reply))
+	return reply, nil
 }
 
 func (s *Server) surveyGroup(g *replica, q *pb.MetaSurvey) (*pb.GroupLoad, error) {

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/cairn-storage/cairn/node/fabric"
 	pb "github.com/cairn-storage/cairn/proto"
@@ -15,18 +14,13 @@ import (
 
 // ask sends a query of a key, and has f happen while it waits.
 func (b *bench) ask(key, query string, f func()) ([]byte, error) {
-	head, err := proto.Marshal(&pb.MetaAskRequest{
+	req := &pb.MetaAskRequest{
 		Group: benchGroup, Range: benchRange, Gen: 1, Ns: uint64(benchNS), Key: []byte(key), Query: []byte(query),
-	})
-	require.NoError(b.t, err)
+	}
 	done := make(chan struct{})
 	time.AfterFunc(store.Patience/20, func() { defer close(done); f() })
 	defer func() { <-done }()
-	reply, err := b.srv.ask(context.Background(), fabric.Peer{}, &fabric.Message{Head: head})
-	if err != nil {
-		return nil, err
-	}
-	return reply.Head, nil
+	return b.srv.ask(context.Background(), fabric.Peer{}, req)
 }
 
 // TestQueriesWaitForCommands has queries wait at a leader until a command has told them something,

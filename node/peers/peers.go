@@ -19,12 +19,10 @@ import (
 	"sync"
 
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
 )
-
-// MethodCall carries every call of a service to another process of it.
-const MethodCall fabric.Method = 0x0701
 
 // Peers is one process's end. Its methods may be called concurrently.
 type Peers struct {
@@ -49,7 +47,7 @@ func New(f fabric.Fabric, writer uint32, nodes func() []placement.NodeID) *Peers
 		fabric: f, writer: writer, self: nameOf(f.Self(), writer), nodes: nodes,
 		handlers: map[store.Kind]store.PeerHandler{},
 	}
-	f.Handle(MethodCall, p.serve)
+	rpc.PeersDeliver.Handle(f, p.serve)
 	return p
 }
 
@@ -114,7 +112,7 @@ func (p *Peers) Call(ctx context.Context, to string, k store.Kind, head []byte, 
 	binary.BigEndian.PutUint32(all, writer)
 	binary.BigEndian.PutUint32(all[4:], p.writer)
 	all[8] = byte(k)
-	reply, err := p.fabric.Call(ctx, node, MethodCall, &fabric.Message{Head: append(all, head...), Body: body})
+	reply, err := rpc.PeersDeliver.Call(ctx, p.fabric, node, &fabric.Message{Head: append(all, head...), Body: body})
 	if err != nil {
 		return nil, err
 	}

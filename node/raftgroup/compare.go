@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -120,7 +121,7 @@ func (g *Group) awaitHash(ctx context.Context, m Member, index uint64) hashReply
 	backoff := retry.Exponential(beat/100, beat/2)
 	for {
 		var r hashReply
-		err := g.callMember(ctx, stalledAfter*beat, m, methodHash, &hashRequest{index, g.scrub.fullSpeed.Load()}, &r, nil)
+		err := g.callMember(ctx, stalledAfter*beat, m, rpc.RaftHash, &hashRequest{index, g.scrub.fullSpeed.Load()}, &r, nil)
 		switch {
 		case err != nil && time.Since(moved) > unreachableAfter*beat:
 			return hashReply{state: hashMissed, why: shorten("it does not answer: " + err.Error())}
@@ -217,7 +218,7 @@ func (g *Group) quarantineOutliers(ctx context.Context, members []Member, hashes
 }
 
 func (g *Group) sendVerdict(ctx context.Context, m Member, v verdict) error {
-	return g.callMember(ctx, g.h.opts.WriteTimeout+g.h.opts.HeartbeatTimeout, m, methodVerdict, &v, noFields{}, nil)
+	return g.callMember(ctx, g.h.opts.WriteTimeout+g.h.opts.HeartbeatTimeout, m, rpc.RaftVerdict, &v, noFields{}, nil)
 }
 
 // accept stores the outcome of a comparison, and quarantines the replica if it says so.

@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 )
 
@@ -107,7 +108,7 @@ func (c *cluster) holdExports() *gate {
 	held := &gate{}
 	held.Store(true)
 	c.net.SetFaults(func(_, _ placement.NodeID, m fabric.Method) fabric.Fault {
-		return fabric.Fault{DropRequest: m == methodExport && held.Load()}
+		return fabric.Fault{DropRequest: m == rpc.RaftExport.Number && held.Load()}
 	})
 	return held
 }

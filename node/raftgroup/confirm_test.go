@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 )
 
@@ -22,7 +23,7 @@ func TestReadsAskOnlyAMajority(t *testing.T) {
 		var calls atomic.Int64
 		var silent [6]atomic.Bool
 		c.net.SetFaults(func(_, to placement.NodeID, m fabric.Method) fabric.Fault {
-			if m == methodBeat {
+			if m == rpc.RaftBeat.Number {
 				calls.Add(1)
 			}
 			return fabric.Fault{DropRequest: silent[to].Load()}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 )
 
 // peers holds, for each server that this host talks to, the lanes on which the
@@ -144,7 +145,7 @@ func (h *Host) callBeats(to Member, beats []beat) ([]beatReply, error) {
 	ctx, cancel := context.WithTimeout(h.ctx, h.opts.HeartbeatTimeout)
 	defer cancel()
 	head := encodeBeats(envelope{target: to.Incarnation, source: h.opts.Incarnation}.encode(), beats)
-	reply, err := h.call(ctx, to.Node, methodBeat, &fabric.Message{Head: head, Idempotent: true})
+	reply, err := h.call(ctx, to.Node, rpc.RaftBeat, &fabric.Message{Head: head})
 	if err != nil {
 		return nil, err
 	}

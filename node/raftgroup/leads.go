@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -26,21 +27,20 @@ const (
 // lease lasts: the answer tells whom to ask, and nothing about rows.
 // Any caller may ask; it needs not know the node's incarnation.
 func AskRole(ctx context.Context, f fabric.Fabric, node placement.NodeID, g GroupID) (Role, error) {
-	reply, err := f.Call(ctx, node, methodLeads, &fabric.Message{Head: appendGroup([]byte{wireFormat}, g)})
+	reply, err := rpc.RaftLeads.Call(ctx, f, node, appendGroup([]byte{wireFormat}, g))
 	if err != nil {
 		return Follows, err
 	}
-	defer reply.Release()
-	if len(reply.Head) != 1 {
-		return Follows, store.Errorf(store.KindInternal, "ask who leads", "reply of %d bytes from node %d", len(reply.Head), node)
+	if len(reply) != 1 {
+		return Follows, store.Errorf(store.KindInternal, "ask who leads", "reply of %d bytes from node %d", len(reply), node)
 	}
-	return Role(reply.Head[0]), nil
+	return Role(reply[0]), nil
 }
 
 // serveLeads answers from memory, so that a host with a busy disk answers at
 // once. One whose disk failed leads nothing any more.
-func (h *Host) serveLeads(_ context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	d := &decoder{b: req.Head}
+func (h *Host) serveLeads(_ context.Context, _ fabric.Peer, req []byte) ([]byte, error) {
+	d := &decoder{b: req}
 	if f := d.u8(); f != wireFormat {
 		return nil, &store.Error{Op: "ask who leads", Kind: store.KindUnknownFormat, Resource: fmt.Sprintf("format %d", f)}
 	}
@@ -56,5 +56,5 @@ func (h *Host) serveLeads(_ context.Context, _ fabric.Peer, req *fabric.Message)
 	case g.fellows() != nil:
 		role = Reads
 	}
-	return &fabric.Message{Head: []byte{byte(role)}}, nil
+	return []byte{byte(role)}, nil
 }

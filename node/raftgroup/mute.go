@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -150,7 +151,7 @@ func (g *Group) boundLoss(leader raft.ServerID, term uint64) {
 	g.tasks.run(func() {
 		ctx, cancel := context.WithTimeout(g.ctx, 10*g.h.opts.HeartbeatTimeout)
 		defer cancel()
-		s, err := g.askStanding(ctx, leader, methodStanding)
+		s, err := g.askStanding(ctx, leader, rpc.RaftStanding)
 		if err != nil || s.Term != term {
 			g.askedIn.CompareAndSwap(term, 0) // the next append asks again
 			return

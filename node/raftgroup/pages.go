@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -35,7 +36,7 @@ func (t *transport) InstallSnapshot(id raft.ServerID, _ raft.ServerAddress, req 
 		if c.last {
 			timeout = installTimeout
 		}
-		b, err := t.call(timeout, id, methodPage, func(head []byte) ([]byte, [][]byte) {
+		b, err := t.call(timeout, id, rpc.RaftPage, func(head []byte) ([]byte, [][]byte) {
 			return c.encode(head), [][]byte{buf[:n]}
 		})
 		if err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 )
 
@@ -24,7 +25,7 @@ func TestCallsDoNotPileUpBehindALostAnswer(t *testing.T) {
 		from, to := c.followers(c.leader())
 		var lost atomic.Bool
 		c.net.SetFaults(func(sender, _ placement.NodeID, m fabric.Method) fabric.Fault {
-			return fabric.Fault{DropReply: sender == from.id && m == methodAppend && lost.CompareAndSwap(false, true)}
+			return fabric.Fault{DropReply: sender == from.id && m == rpc.RaftAppend.Number && lost.CompareAndSwap(false, true)}
 		})
 		p, err := from.g.trans.AppendEntriesPipeline(to.member(true).serverID(), "")
 		require.NoError(t, err)

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -99,7 +100,7 @@ func (h *Host) requestComparisons() {
 	for _, g := range h.running() {
 		node, _ := g.Leader()
 		if m, ok := memberOn(g.Members(), node); ok && !g.scrub.quarantined.Load() {
-			_ = g.callMember(g.ctx, voteTimeout, m, methodRequest, noFields{}, noFields{}, nil) // else the schedule gets to it
+			_ = g.callMember(g.ctx, voteTimeout, m, rpc.RaftRequestComparison, noFields{}, noFields{}, nil) // else the schedule gets to it
 		}
 	}
 }
@@ -134,7 +135,7 @@ func (g *Group) download(from Member, in *installer) error {
 		if g.h.space.full.Load() {
 			return errors.New("the metadata disk has no space for a second copy of the metadata; free some space there")
 		}
-		err := g.callMember(g.ctx, pageTimeout, from, methodExport, &q, &r, func(part []byte) (err error) {
+		err := g.callMember(g.ctx, pageTimeout, from, rpc.RaftExport, &q, &r, func(part []byte) (err error) {
 			if q.first {
 				in.pos.index, in.pos.term = r.index, r.term
 				if in.conf, err = decodeConfig([]byte(r.config)); err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -127,7 +128,7 @@ func (g *Group) ForwardRequest(ctx context.Context) error {
 	if st.Wanted == 0 || !ok || node == g.self.Node {
 		return nil
 	}
-	return g.callMember(ctx, voteTimeout, leader, methodForward, &hashRequest{st.Wanted, st.FullSpeed}, noFields{}, nil)
+	return g.callMember(ctx, voteTimeout, leader, rpc.RaftForwardComparison, &hashRequest{st.Wanted, st.FullSpeed}, noFields{}, nil)
 }
 
 // adoptRequest takes over another replica's request, unless it is met or covered already.

@@ -10,17 +10,9 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/wire"
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
-)
-
-// The calls that compare and replace replicas.
-const (
-	methodHash    fabric.Method = 0x0121 // hashRequest → hashReply
-	methodVerdict fabric.Method = 0x0122 // verdict
-	methodExport  fabric.Method = 0x0123 // exportRequest → exportReply and a page of the stream
-	methodRequest fabric.Method = 0x0124 // asks the leader for a comparison
-	methodForward fabric.Method = 0x0125 // hashRequest: asks it for one at that index or later
 )
 
 const (
@@ -147,7 +139,7 @@ func (r *exportReply) wire(c *wire.Coder) {
 
 // callMember calls a replica of the group, which may be this one. body, if not nil, is
 // given each part of the reply's body after reply was decoded.
-func (g *Group) callMember(ctx context.Context, timeout time.Duration, to Member, m fabric.Method, req, reply coded, body func([]byte) error) error {
+func (g *Group) callMember(ctx context.Context, timeout time.Duration, to Member, m *rpc.FrameMethod, req, reply coded, body func([]byte) error) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	e := envelope{group: g.id, target: to.Incarnation, source: g.h.opts.Incarnation}
@@ -163,26 +155,26 @@ func (g *Group) callMember(ctx context.Context, timeout time.Duration, to Member
 	return err
 }
 
-// startScrub registers the calls above and starts the goroutine that replaces rows.
+// startScrub registers the calls that compare and replace replicas, and starts the goroutine that replaces rows.
 func (h *Host) startScrub() {
 	h.scrub.requested, h.scrub.quarantined = make(chan struct{}, 1), make(chan struct{}, 1)
 	h.tasks.run(h.replaceQuarantined)
-	handleCoded(h, methodHash, func(ctx context.Context, g *Group, _ raft.ServerID, q *hashRequest) (coded, []byte, error) {
+	handleCoded(h, rpc.RaftHash, func(ctx context.Context, g *Group, _ raft.ServerID, q *hashRequest) (coded, []byte, error) {
 		r := g.hashAt(ctx, *q)
 		return &r, nil, nil
 	})
-	handleCoded(h, methodVerdict, func(_ context.Context, g *Group, _ raft.ServerID, v *verdict) (coded, []byte, error) {
+	handleCoded(h, rpc.RaftVerdict, func(_ context.Context, g *Group, _ raft.ServerID, v *verdict) (coded, []byte, error) {
 		return noFields{}, nil, g.accept(v)
 	})
-	handleCoded(h, methodExport, func(ctx context.Context, g *Group, from raft.ServerID, q *exportRequest) (coded, []byte, error) {
+	handleCoded(h, rpc.RaftExport, func(ctx context.Context, g *Group, from raft.ServerID, q *exportRequest) (coded, []byte, error) {
 		p, err := g.exportPage(ctx, from, q)
 		return &p.exportReply, p.data, err
 	})
-	handleCoded(h, methodForward, func(_ context.Context, g *Group, _ raft.ServerID, q *hashRequest) (coded, []byte, error) {
+	handleCoded(h, rpc.RaftForwardComparison, func(_ context.Context, g *Group, _ raft.ServerID, q *hashRequest) (coded, []byte, error) {
 		g.adoptRequest(q)
 		return noFields{}, nil, nil
 	})
-	handleCoded(h, methodRequest, func(_ context.Context, g *Group, _ raft.ServerID, _ *noFields) (coded, []byte, error) {
+	handleCoded(h, rpc.RaftRequestComparison, func(_ context.Context, g *Group, _ raft.ServerID, _ *noFields) (coded, []byte, error) {
 		g.RequestComparison(false)
 		return noFields{}, nil, nil
 	})
@@ -191,7 +183,7 @@ func (h *Host) startScrub() {
 func handleCoded[Q any, P interface {
 	*Q
 	coded
-}](h *Host, m fabric.Method, fn func(context.Context, *Group, raft.ServerID, P) (reply coded, body []byte, err error)) {
+}](h *Host, m *rpc.FrameMethod, fn func(context.Context, *Group, raft.ServerID, P) (reply coded, body []byte, err error)) {
 	h.handle(m, toGroup(h, func(t *transport, ctx context.Context, from raft.ServerID, d *decoder, _ *fabric.Message) (*fabric.Message, error) {
 		q := P(new(Q))
 		if err := decodeCoded(d.b, q); err != nil {

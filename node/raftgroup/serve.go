@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -47,11 +48,11 @@ func (g *Group) answerConfirm(term uint64) beatReply {
 }
 
 // call makes a call on behalf of this host, unless it was given up.
-func (h *Host) call(ctx context.Context, to placement.NodeID, m fabric.Method, req *fabric.Message) (*fabric.Message, error) {
+func (h *Host) call(ctx context.Context, to placement.NodeID, m *rpc.FrameMethod, req *fabric.Message) (*fabric.Message, error) {
 	if h.dead() {
 		return nil, errGivenUp
 	}
-	reply, err := h.opts.Fabric.Call(ctx, to, m, req)
+	reply, err := m.Call(ctx, h.opts.Fabric, to, req)
 	if err == nil && h.dead() {
 		reply.Release()
 		return nil, errGivenUp
@@ -64,24 +65,24 @@ type handler func(ctx context.Context, from fabric.Peer, d *decoder, e envelope,
 
 // serve registers the host's methods.
 func (h *Host) serve() {
-	h.handle(methodBeat, func(_ context.Context, from fabric.Peer, d *decoder, e envelope, _ *fabric.Message) (*fabric.Message, error) {
+	h.handle(rpc.RaftBeat, func(_ context.Context, from fabric.Peer, d *decoder, e envelope, _ *fabric.Message) (*fabric.Message, error) {
 		return h.serveBeat(from, d, e)
 	})
-	h.handle(methodAppend, toGroup(h, (*transport).serveAppend))
-	h.handle(methodVote, toGroup(h, (*transport).serveVote))
-	h.handle(methodTimeoutNow, toGroup(h, (*transport).serveTimeoutNow))
-	h.handle(methodPage, toGroup(h, (*transport).servePage))
-	h.handle(methodStanding, toGroup(h, (*transport).serveStanding))
-	h.handle(methodTail, toGroup(h, (*transport).serveTail))
-	h.handle(methodVacancy, toGroup(h, (*transport).serveVacancy))
-	h.opts.Fabric.Handle(methodLeads, h.serveLeads)
+	h.handle(rpc.RaftAppend, toGroup(h, (*transport).serveAppend))
+	h.handle(rpc.RaftVote, toGroup(h, (*transport).serveVote))
+	h.handle(rpc.RaftTimeoutNow, toGroup(h, (*transport).serveTimeoutNow))
+	h.handle(rpc.RaftPage, toGroup(h, (*transport).servePage))
+	h.handle(rpc.RaftStanding, toGroup(h, (*transport).serveStanding))
+	h.handle(rpc.RaftTail, toGroup(h, (*transport).serveTail))
+	h.handle(rpc.RaftVacancy, toGroup(h, (*transport).serveVacancy))
+	rpc.RaftLeads.Handle(h.opts.Fabric, h.serveLeads)
 	h.startScrub()
 }
 
 // handle registers a method: the envelope is checked, and a host that was given
 // up while the call ran does not answer it.
-func (h *Host) handle(m fabric.Method, fn handler) {
-	h.opts.Fabric.Handle(m, func(ctx context.Context, from fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
+func (h *Host) handle(m *rpc.FrameMethod, fn handler) {
+	m.Handle(h.opts.Fabric, func(ctx context.Context, from fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
 		if !h.enter() {
 			return nil, store.Errorf(store.KindUnavailable, "raft call", "node %d is stopped", h.opts.Fabric.Self())
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -70,7 +71,7 @@ func (t *transport) serveStanding(context.Context, raft.ServerID, *decoder, *fab
 }
 
 // ask calls another replica of the group. The caller releases the reply.
-func (g *Group) ask(ctx context.Context, id raft.ServerID, m fabric.Method, args ...uint64) (*fabric.Message, error) {
+func (g *Group) ask(ctx context.Context, id raft.ServerID, m *rpc.FrameMethod, args ...uint64) (*fabric.Message, error) {
 	node, inc, err := parseServerID(string(id))
 	if err != nil {
 		return nil, err
@@ -82,7 +83,7 @@ func (g *Group) ask(ctx context.Context, id raft.ServerID, m fabric.Method, args
 	return g.h.call(ctx, node, m, &fabric.Message{Head: head})
 }
 
-func (g *Group) askStanding(ctx context.Context, id raft.ServerID, m fabric.Method) (Standing, error) {
+func (g *Group) askStanding(ctx context.Context, id raft.ServerID, m *rpc.FrameMethod) (Standing, error) {
 	reply, err := g.ask(ctx, id, m)
 	if err != nil {
 		return Standing{}, err
@@ -95,11 +96,11 @@ func (g *Group) askStanding(ctx context.Context, id raft.ServerID, m fabric.Meth
 
 // survey returns the standings of those replicas that respond within half a heartbeat timeout.
 func (g *Group) survey(ctx context.Context, ids []raft.ServerID) map[raft.ServerID]Standing {
-	return g.surveyBy(ctx, methodStanding, ids)
+	return g.surveyBy(ctx, rpc.RaftStanding, ids)
 }
 
 // surveyBy is [Group.survey] with any method that returns a standing.
-func (g *Group) surveyBy(ctx context.Context, m fabric.Method, ids []raft.ServerID) map[raft.ServerID]Standing {
+func (g *Group) surveyBy(ctx context.Context, m *rpc.FrameMethod, ids []raft.ServerID) map[raft.ServerID]Standing {
 	ctx, cancel := context.WithTimeout(ctx, g.h.opts.HeartbeatTimeout/2)
 	defer cancel()
 	type answer struct {
@@ -181,7 +182,7 @@ func (g *Group) copyTail(ctx context.Context, from raft.ServerID, own, theirs St
 
 func (g *Group) copyAfter(ctx context.Context, from raft.ServerID, prev, last uint64) error {
 	for {
-		reply, err := g.ask(ctx, from, methodTail, prev)
+		reply, err := g.ask(ctx, from, rpc.RaftTail, prev)
 		if err != nil {
 			return err
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -53,7 +54,7 @@ func (g *Group) succeed() {
 		return
 	}
 	voters := g.otherVoters()
-	agreeing := g.surveyBy(g.ctx, methodVacancy, voters)
+	agreeing := g.surveyBy(g.ctx, rpc.RaftVacancy, voters)
 	if 2*(len(agreeing)+1) <= len(voters)+1 {
 		return
 	}

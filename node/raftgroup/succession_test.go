@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 )
 
@@ -43,7 +44,7 @@ func TestFollowerThatIsCutOffStartsNoEarlyElection(t *testing.T) {
 			if n == leader {
 				continue
 			}
-			require.Empty(t, n.g.surveyBy(t.Context(), methodVacancy, n.g.otherVoters()), "a voter finds a live leader gone")
+			require.Empty(t, n.g.surveyBy(t.Context(), rpc.RaftVacancy, n.g.otherVoters()), "a voter finds a live leader gone")
 			link := [2]placement.NodeID{leader.id, n.id}
 			c.cut.Store(link, struct{}{})
 			time.Sleep(5 * c.hb)

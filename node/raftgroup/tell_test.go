@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 )
 
@@ -22,7 +23,7 @@ func TestPromptCommits(t *testing.T) {
 		defer c.close()
 		var appends atomic.Int64
 		c.net.SetFaults(func(_, to placement.NodeID, m fabric.Method) (f fabric.Fault) {
-			if m == methodAppend {
+			if m == rpc.RaftAppend.Number {
 				appends.Add(1)
 			}
 			if to == c.nodes[2].id {

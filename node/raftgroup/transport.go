@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 )
 
 // transport is one group's raft.Transport over the host's fabric. Addresses are
@@ -64,7 +65,7 @@ func (t *transport) EncodePeer(_ raft.ServerID, addr raft.ServerAddress) []byte 
 func (t *transport) DecodePeer(b []byte) raft.ServerAddress { return raft.ServerAddress(b) }
 
 // call makes one call to a server for this group.
-func (t *transport) call(timeout time.Duration, id raft.ServerID, m fabric.Method,
+func (t *transport) call(timeout time.Duration, id raft.ServerID, m *rpc.FrameMethod,
 	encode func([]byte) (head []byte, body [][]byte)) ([]byte, error) {
 	node, inc, err := parseServerID(string(id))
 	if err != nil {
@@ -74,7 +75,7 @@ func (t *transport) call(timeout time.Duration, id raft.ServerID, m fabric.Metho
 	defer cancel()
 	e := envelope{group: t.g.id, target: inc, source: t.h.opts.Incarnation}
 	head, body := encode(e.encode())
-	reply, err := t.h.call(ctx, node, m, &fabric.Message{Head: head, Body: body, Idempotent: m == methodAppend})
+	reply, err := t.h.call(ctx, node, m, &fabric.Message{Head: head, Body: body})
 	if err != nil {
 		return nil, err
 	}
@@ -134,7 +135,7 @@ func (t *transport) sendAppend(id raft.ServerID, c appendCall, resp *raft.Append
 		return err
 	}
 	t.progress.begin(id)
-	b, err := t.call(t.h.opts.WriteTimeout+t.h.opts.HeartbeatTimeout, id, methodAppend, c.encode)
+	b, err := t.call(t.h.opts.WriteTimeout+t.h.opts.HeartbeatTimeout, id, rpc.RaftAppend, c.encode)
 	var cond condition
 	if err == nil {
 		cond, err = decodeAppendReply(b, resp)
@@ -189,7 +190,7 @@ func (t *transport) sendVote(id raft.ServerID, c voteCall) (term uint64, granted
 	if t.g.scrub.quarantined.Load() {
 		return 0, false, errQuarantined
 	}
-	b, err := t.call(voteTimeout, id, methodVote, func(head []byte) ([]byte, [][]byte) { return c.encode(head), nil })
+	b, err := t.call(voteTimeout, id, rpc.RaftVote, func(head []byte) ([]byte, [][]byte) { return c.encode(head), nil })
 	if err != nil {
 		return 0, false, err
 	}
@@ -198,6 +199,6 @@ func (t *transport) sendVote(id raft.ServerID, c voteCall) (term uint64, granted
 
 // TimeoutNow implements raft.Transport.
 func (t *transport) TimeoutNow(id raft.ServerID, _ raft.ServerAddress, _ *raft.TimeoutNowRequest, _ *raft.TimeoutNowResponse) error {
-	_, err := t.call(t.h.opts.HeartbeatTimeout, id, methodTimeoutNow, func(head []byte) ([]byte, [][]byte) { return head, nil })
+	_, err := t.call(t.h.opts.HeartbeatTimeout, id, rpc.RaftTimeoutNow, func(head []byte) ([]byte, [][]byte) { return head, nil })
 	return err
 }

@@ -5,21 +5,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/store"
-)
-
-// The calls between hosts.
-const (
-	methodAppend     fabric.Method = 0x0101 // AppendEntries of one group
-	methodVote       fabric.Method = 0x0102 // RequestVote and RequestPreVote
-	methodTimeoutNow fabric.Method = 0x0103 // leadership transfer
-	methodPage       fabric.Method = 0x0104 // a part of a snapshot
-	methodBeat       fabric.Method = 0x0105 // heartbeats and confirmations of many groups
-	methodLeads      fabric.Method = 0x0106 // whether a replica leads; carries no envelope
-	methodStanding   fabric.Method = 0x0107 // where a replica's log ends
-	methodTail       fabric.Method = 0x0108 // entries from the log of a replica that does not lead
-	methodVacancy    fabric.Method = 0x0109 // the standing of a replica that finds the leader gone
 )
 
 // wireFormat is the first byte of every request. A later format only ever adds

@@ -10,6 +10,7 @@ import (
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/meta"
 	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -95,12 +96,12 @@ func (r *run) command(ctx context.Context, g Group) ([]byte, error) {
 			return nil, err
 		}
 		newest, _ := r.newestMap()
-		newer := &pb.MapChanges{}
-		if err := r.call(ctx, newest, methodChanges, &pb.RootReplica{Node: g.source}, newer); err != nil {
+		newer, err := call(ctx, r.Fabric, newest, rpc.RecoveryChanges, &pb.RootReplica{Node: g.source})
+		if err != nil {
 			return nil, err
 		}
-		withKeys := &pb.MapChanges{}
-		if err := r.call(ctx, g.source, methodAddKeys, newer, withKeys); err != nil {
+		withKeys, err := call(ctx, r.Fabric, g.source, rpc.RecoveryAddKeys, newer)
+		if err != nil {
 			return nil, err
 		}
 		return root.GenerationCommand(r.gen.era, withKeys), nil
@@ -115,7 +116,7 @@ func (r *run) command(ctx context.Context, g Group) ([]byte, error) {
 // applyLog has the chosen replica of the root group apply its whole log, so that its rows are those
 // that the generation's command will meet. It fails if they have a node that the plan left out.
 func (r *run) applyLog(ctx context.Context, g Group) error {
-	if err := r.call(ctx, g.source, methodApplyLog, g.force, &pb.LostNodes{}); err != nil {
+	if _, err := call(ctx, r.Fabric, g.source, rpc.RecoveryApplyLog, g.force); err != nil {
 		return err
 	}
 	applied, err := r.Root.ViewAt(ctx, placement.NodeID(g.source))

@@ -12,14 +12,10 @@ import (
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/node/meta"
-	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/node/rpc"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
-
-// methodJournals asks a survivor about the journals in its replica of a group. Release 0.2.0 does
-// not serve it.
-const methodJournals fabric.Method = 0x023F
 
 const (
 	journalFormat = 1
@@ -66,10 +62,10 @@ func (j *journalRisks) add(other journalRisks) {
 	}
 }
 
-func encodeMessage(fields func(*wire.Coder)) *fabric.Message {
+func encodeMessage(fields func(*wire.Coder)) []byte {
 	c := wire.NewWriter(journalFormat)
 	fields(c)
-	return &fabric.Message{Head: c.B}
+	return c.B
 }
 
 // addJournalLosses adds to a plan the volumes whose newest writes may be on the lost nodes only.
@@ -105,7 +101,7 @@ func (r *run) addJournalLosses(ctx context.Context, p *Plan, f *health.Facts) {
 	p.VolumesImpaired = slices.DeleteFunc(all.impaired, func(v string) bool { return slices.Contains(all.lost, v) })
 }
 
-// journalSource returns a survivor that has the most advanced log of a group and serves methodJournals.
+// journalSource returns a survivor that has the most advanced log of a group and serves rpc.RecoveryJournals.
 func (r *run) journalSource(g Group) (node uint32, ok bool) {
 	complete := func(x *pb.SurvivingReplica) bool {
 		return x.Group == g.id && x.LastIndex == g.force.LastIndex && x.LastTerm == g.force.LastTerm
@@ -122,14 +118,11 @@ func (r *run) journalSource(g Group) (node uint32, ok bool) {
 }
 
 func (c Cluster) askJournals(ctx context.Context, node uint32, q journalQuery) (risks journalRisks, err error) {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	reply, err := c.Fabric.Call(ctx, placement.NodeID(node), methodJournals, encodeMessage(q.wire))
+	reply, err := call(ctx, c.Fabric, node, rpc.RecoveryJournals, encodeMessage(q.wire))
 	if err != nil {
 		return risks, err
 	}
-	defer reply.Release()
-	err = journalFormats.Decode(reply.Head, risks.wire, store.KindInvalid, "list of volumes")
+	err = journalFormats.Decode(reply, risks.wire, store.KindInvalid, "list of volumes")
 	return risks, err
 }
 
@@ -141,9 +134,9 @@ type sealedSegment struct {
 	needs  store.SegmentNeeds // with the remaining holders only
 }
 
-func (s Survivor) serveJournals(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
+func (s Survivor) serveJournals(ctx context.Context, _ fabric.Peer, req []byte) ([]byte, error) {
 	var q journalQuery
-	if err := journalFormats.Decode(req.Head, q.wire, store.KindInvalid, "journal query"); err != nil {
+	if err := journalFormats.Decode(req, q.wire, store.KindInvalid, "journal query"); err != nil {
 		return nil, err
 	}
 	g, err := s.group(q.group)

@@ -10,13 +10,12 @@ import (
 	"sync"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/cairn-storage/cairn/internal/killpoint"
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -175,7 +174,8 @@ func (r *run) inspect(ctx context.Context) (groups []Group, err error) {
 	for _, row := range r.Root.View().Groups() {
 		byGroup[row.Id] = replicas{}
 	}
-	if r.reports, err = r.callAll(ctx, methodInspect); err != nil {
+	r.reports, err = callAll(ctx, r, rpc.RecoveryInspect)
+	if err != nil {
 		return nil, err
 	}
 	for i, report := range r.reports {
@@ -197,14 +197,13 @@ func (r *run) inspect(ctx context.Context) (groups []Group, err error) {
 }
 
 // callAll sends the list of lost nodes to every survivor, and fails unless all respond.
-func (r *run) callAll(ctx context.Context, m fabric.Method) ([]*pb.SurvivorReport, error) {
-	reports, errs := make([]*pb.SurvivorReport, len(r.survivors)), make([]error, len(r.survivors))
+func callAll[R any](ctx context.Context, r *run, m *rpc.Method[*pb.LostNodes, R]) ([]R, error) {
+	reports, errs := make([]R, len(r.survivors)), make([]error, len(r.survivors))
 	request := &pb.LostNodes{Nodes: r.lost, Era: uint32(r.gen.era), MaxVersion: uint32(version.V4)}
 	var calls sync.WaitGroup
 	for i, node := range r.survivors {
-		reports[i] = &pb.SurvivorReport{}
 		calls.Go(func() {
-			errs[i] = r.call(ctx, node, m, request, reports[i])
+			reports[i], errs[i] = call(ctx, r.Fabric, node, m, request)
 		})
 	}
 	calls.Wait()
@@ -219,17 +218,9 @@ func (r *run) callAll(ctx context.Context, m fabric.Method) ([]*pb.SurvivorRepor
 	return reports, nil
 }
 
-func (r *run) call(ctx context.Context, node uint32, m fabric.Method, req, reply proto.Message) error {
+// call asks a survivor, and waits for at most callTimeout.
+func call[Q, R any](ctx context.Context, f fabric.Fabric, node uint32, m *rpc.Method[Q, R], req Q) (R, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	head, err := proto.Marshal(req)
-	if err != nil {
-		return err
-	}
-	msg, err := r.Fabric.Call(ctx, placement.NodeID(node), m, &fabric.Message{Head: head})
-	if err != nil {
-		return err
-	}
-	defer msg.Release()
-	return proto.Unmarshal(msg.Head, reply)
+	return m.Call(ctx, f, placement.NodeID(node), req)
 }

@@ -6,28 +6,14 @@ import (
 	"sync"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
-)
-
-const (
-	methodInspect fabric.Method = 0x0230
-	methodFence   fabric.Method = 0x0231
-	methodForce   fabric.Method = 0x0232
-
-	// Release 0.2.0 serves none of these.
-	methodPropose  fabric.Method = 0x0233
-	methodChanges  fabric.Method = 0x0234
-	methodReload   fabric.Method = 0x0235
-	methodApplyLog fabric.Method = 0x0237
-	methodAddKeys  fabric.Method = 0x0238
 )
 
 // pingTimeout is how long a node that is said to be lost has to respond.
@@ -53,36 +39,18 @@ type Survivor struct {
 
 // Serve registers the survivor's methods.
 func (s Survivor) Serve() {
-	handle(s.Fabric, methodInspect, s.inspect)
-	handle(s.Fabric, methodFence, s.fence)
-	handle(s.Fabric, methodForce, s.force)
-	handle(s.Fabric, methodPropose, s.propose)
-	handle(s.Fabric, methodChanges, s.changes)
-	handle(s.Fabric, methodReload, s.reload)
-	handle(s.Fabric, methodApplyLog, s.applyLog)
-	handle(s.Fabric, methodAddKeys, s.addKeys)
-	s.Fabric.Handle(methodJournals, s.serveJournals)
+	rpc.RecoveryInspect.Handle(s.Fabric, s.inspect)
+	rpc.RecoveryFence.Handle(s.Fabric, s.fence)
+	rpc.RecoveryForce.Handle(s.Fabric, s.force)
+	rpc.RecoveryPropose.Handle(s.Fabric, s.propose)
+	rpc.RecoveryChanges.Handle(s.Fabric, s.changes)
+	rpc.RecoveryReload.Handle(s.Fabric, s.reload)
+	rpc.RecoveryApplyLog.Handle(s.Fabric, s.applyLog)
+	rpc.RecoveryAddKeys.Handle(s.Fabric, s.addKeys)
+	rpc.RecoveryJournals.Handle(s.Fabric, s.serveJournals)
 }
 
-func handle[R any, P interface {
-	*R
-	proto.Message
-}](f fabric.Fabric, m fabric.Method, serve func(context.Context, P) (proto.Message, error)) {
-	f.Handle(m, func(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-		request := P(new(R))
-		if err := proto.Unmarshal(req.Head, request); err != nil {
-			return nil, store.Errorf(store.KindInvalid, "recover", "%w", err)
-		}
-		reply, err := serve(ctx, request)
-		if err != nil {
-			return nil, err
-		}
-		head, err := proto.Marshal(reply)
-		return &fabric.Message{Head: head}, err
-	})
-}
-
-func (s Survivor) inspect(ctx context.Context, lost *pb.LostNodes) (proto.Message, error) {
+func (s Survivor) inspect(ctx context.Context, _ fabric.Peer, lost *pb.LostNodes) (*pb.SurvivorReport, error) {
 	report, err := s.describeMap()
 	if err != nil {
 		return nil, err
@@ -158,8 +126,7 @@ func (s Survivor) responding(ctx context.Context, nodes []uint32) []uint32 {
 	var pings sync.WaitGroup
 	for i, id := range nodes {
 		pings.Go(func() {
-			if reply, err := s.Fabric.Call(ctx, placement.NodeID(id), root.MethodPing, &fabric.Message{}); err == nil {
-				reply.Release()
+			if _, err := rpc.RootPing.Call(ctx, s.Fabric, placement.NodeID(id), nil); err == nil {
 				alive[i] = id
 			}
 		})
@@ -168,8 +135,8 @@ func (s Survivor) responding(ctx context.Context, nodes []uint32) []uint32 {
 	return root.Without(alive, []uint32{0})
 }
 
-func (s Survivor) fence(_ context.Context, lost *pb.LostNodes) (proto.Message, error) {
-	return &pb.LostNodes{}, s.GiveUp(nodeIDs(lost.Nodes), store.Era(lost.Era))
+func (s Survivor) fence(_ context.Context, _ fabric.Peer, lost *pb.LostNodes) (*pb.Empty, error) {
+	return nil, s.GiveUp(nodeIDs(lost.Nodes), store.Era(lost.Era))
 }
 
 func (s Survivor) group(id uint32) (*raftgroup.Group, error) {
@@ -181,41 +148,41 @@ func (s Survivor) group(id uint32) (*raftgroup.Group, error) {
 	return groups[i], nil
 }
 
-func (s Survivor) force(ctx context.Context, r *pb.ForceRequest) (proto.Message, error) {
+func (s Survivor) force(ctx context.Context, _ fabric.Peer, r *pb.ForceRequest) (*pb.Empty, error) {
 	g, err := s.group(r.Group)
 	if err != nil {
 		return nil, err
 	}
-	return &pb.LostNodes{}, g.Force(ctx, raftgroup.Standing{LastIndex: r.LastIndex, LastTerm: r.LastTerm}, r.Term, nodeIDs(r.Voters), r.Command)
+	return nil, g.Force(ctx, raftgroup.Standing{LastIndex: r.LastIndex, LastTerm: r.LastTerm}, r.Term, nodeIDs(r.Voters), r.Command)
 }
 
-func (s Survivor) applyLog(ctx context.Context, r *pb.ForceRequest) (proto.Message, error) {
+func (s Survivor) applyLog(ctx context.Context, _ fabric.Peer, r *pb.ForceRequest) (*pb.Empty, error) {
 	g, err := s.group(r.Group)
 	if err != nil {
 		return nil, err
 	}
-	return &pb.LostNodes{}, g.ApplyLog(ctx, raftgroup.Standing{LastIndex: r.LastIndex, LastTerm: r.LastTerm})
+	return nil, g.ApplyLog(ctx, raftgroup.Standing{LastIndex: r.LastIndex, LastTerm: r.LastTerm})
 }
 
-func (s Survivor) propose(ctx context.Context, c *pb.GroupCommand) (proto.Message, error) {
+func (s Survivor) propose(ctx context.Context, _ fabric.Peer, c *pb.GroupCommand) (*pb.Empty, error) {
 	g, err := s.group(c.Group)
 	if err != nil {
 		return nil, err
 	}
 	_, err = g.Propose(ctx, raftgroup.Command{Data: c.Command, Freeing: true})
-	return &pb.LostNodes{}, err
+	return nil, err
 }
 
-func (s Survivor) changes(ctx context.Context, r *pb.RootReplica) (proto.Message, error) {
+func (s Survivor) changes(ctx context.Context, _ fabric.Peer, r *pb.RootReplica) (*pb.MapChanges, error) {
 	return s.Root.ChangesSince(ctx, placement.NodeID(r.Node))
 }
 
-func (s Survivor) addKeys(ctx context.Context, newer *pb.MapChanges) (proto.Message, error) {
+func (s Survivor) addKeys(ctx context.Context, _ fabric.Peer, newer *pb.MapChanges) (*pb.MapChanges, error) {
 	return s.SavedKeys.AddTo(ctx, newer)
 }
 
-func (s Survivor) reload(ctx context.Context, r *pb.RootReplica) (proto.Message, error) {
-	return &pb.LostNodes{}, s.Root.Reload(ctx, placement.NodeID(r.Node))
+func (s Survivor) reload(ctx context.Context, _ fabric.Peer, r *pb.RootReplica) (*pb.Empty, error) {
+	return nil, s.Root.Reload(ctx, placement.NodeID(r.Node))
 }
 
 func nodeIDs(nodes []uint32) (ids []placement.NodeID) {

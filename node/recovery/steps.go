@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -16,7 +17,7 @@ import (
 
 // carryOut takes the steps from 2 on; see the package comment.
 func (r *run) carryOut(ctx context.Context) error {
-	if _, err := r.callAll(ctx, methodFence); err != nil {
+	if _, err := callAll(ctx, r, rpc.RecoveryFence); err != nil {
 		return err
 	}
 	r.Killpoint.At("recover/fenced")
@@ -84,7 +85,7 @@ func (r *run) restoreGroup(ctx context.Context, g Group) (err error) {
 		return err
 	}
 	if g.Action != Keep {
-		if err := r.call(ctx, g.source, methodForce, g.force, &pb.LostNodes{}); err != nil {
+		if _, err := call(ctx, r.Fabric, g.source, rpc.RecoveryForce, g.force); err != nil {
 			return err
 		}
 		return errNoLeader
@@ -93,7 +94,7 @@ func (r *run) restoreGroup(ctx context.Context, g Group) (err error) {
 		return errNoLeader
 	}
 	if g.force.Command != nil { // after a forced one, this only waits until that is applied
-		if err := r.call(ctx, g.leader, methodPropose, &pb.GroupCommand{Group: g.id, Command: g.force.Command}, &pb.LostNodes{}); err != nil {
+		if _, err := call(ctx, r.Fabric, g.leader, rpc.RecoveryPropose, &pb.GroupCommand{Group: g.id, Command: g.force.Command}); err != nil {
 			return err
 		}
 	}
@@ -109,7 +110,10 @@ func (r *run) reloadMaps(ctx context.Context, leader uint32) error {
 	var calls errgroup.Group
 	for i, node := range r.survivors {
 		if r.reports[i].MaxVersion != 0 { // release 0.2.0 takes part in no generation
-			calls.Go(func() error { return r.call(ctx, node, methodReload, &pb.RootReplica{Node: leader}, &pb.LostNodes{}) })
+			calls.Go(func() error {
+				_, err := call(ctx, r.Fabric, node, rpc.RecoveryReload, &pb.RootReplica{Node: leader})
+				return err
+			})
 		}
 	}
 	return calls.Wait()

@@ -12,6 +12,7 @@ import (
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/leader"
 	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -88,26 +89,12 @@ func (c *Client) target(context.Context) (leader.Target, error) {
 }
 
 // atLeader calls method m at the root's leader.
-func (c *Client) atLeader(ctx context.Context, m fabric.Method, req, reply proto.Message) error {
-	head, err := proto.Marshal(req)
-	if err != nil {
-		return store.Errorf(store.KindInvalid, "root call", "%w", err)
-	}
-	return c.finder.Call(ctx, c.target, func(ctx context.Context, to placement.NodeID) error {
-		return c.call(ctx, to, m, head, reply)
-	})
-}
-
-func (c *Client) call(ctx context.Context, to placement.NodeID, m fabric.Method, head []byte, reply proto.Message) error {
-	msg, err := c.fabric.Call(ctx, to, m, &fabric.Message{Head: head, Idempotent: m == MethodHeartbeat})
-	if err != nil {
+func atLeader[Q, R any](ctx context.Context, c *Client, m *rpc.Method[Q, R], req Q) (reply R, err error) {
+	err = c.finder.Call(ctx, c.target, func(ctx context.Context, to placement.NodeID) (err error) {
+		reply, err = m.Call(ctx, c.fabric, to, req)
 		return err
-	}
-	defer msg.Release()
-	if err := proto.Unmarshal(msg.Head, reply); err != nil {
-		return store.Errorf(store.KindInternal, "root call", "reply of node %d: %w", to, err)
-	}
-	return nil
+	})
+	return reply, err
 }
 
 // Propose runs a command and waits until this node's view has its effect.
@@ -116,8 +103,8 @@ func (c *Client) Propose(ctx context.Context, cmd *pb.RootCommand, reply proto.M
 	name := c.session.Begin()
 	defer c.session.End(name.Seq)
 	req := &pb.ProposeRequest{Client: name.Client, Seq: name.Seq, Oldest: name.Low, Cmd: EncodeRow(cmd)}
-	var r pb.ProposeReply
-	if err := c.atLeader(ctx, MethodPropose, req, &r); err != nil {
+	r, err := atLeader(ctx, c, rpc.RootPropose, req)
+	if err != nil {
 		return err
 	}
 	if reply != nil {
@@ -197,12 +184,8 @@ func (c *Client) fetch(ctx context.Context, at placement.NodeID, view *View, req
 	var all []*pb.Row
 	var epoch uint64
 	for {
-		head, err := proto.Marshal(req)
+		reply, err := rpc.RootWatch.Call(ctx, c.fabric, at, req)
 		if err != nil {
-			return err
-		}
-		var reply pb.WatchReply
-		if err := c.call(ctx, at, MethodWatch, head, &reply); err != nil {
 			return err
 		}
 		if len(all) == 0 {
@@ -237,12 +220,12 @@ const firstBeatInterval = 50 * time.Millisecond
 func (c *Client) beatOnce(ctx context.Context, req *pb.HeartbeatRequest) {
 	ctx, cancel := context.WithTimeout(ctx, 3*BeatInterval)
 	defer cancel()
-	var reply pb.HeartbeatReply
-	if err := c.atLeader(ctx, MethodHeartbeat, req, &reply); err != nil {
+	reply, err := atLeader(ctx, c, rpc.RootHeartbeat, req)
+	if err != nil {
 		c.log.Debug("heartbeat", "err", err)
 		return
 	}
-	c.live.Set(&reply, time.Now())
+	c.live.Set(reply, time.Now())
 	epoch, _ := c.view.Epoch()
 	c.lag.beat(epoch, reply.Epoch)
 }

@@ -67,11 +67,7 @@ func newBeats() *beats { return &beats{nodes: map[placement.NodeID]*nodeBeat{}} 
 
 // heartbeat takes a node's beat and answers with the liveness of all. Only the
 // leader answers: two opinions would be one too many.
-func (s *Server) heartbeat(_ context.Context, from fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	var r pb.HeartbeatRequest
-	if err := decode(req, &r); err != nil {
-		return nil, err
-	}
+func (s *Server) heartbeat(_ context.Context, from fabric.Peer, r *pb.HeartbeatRequest) (*pb.HeartbeatReply, error) {
 	if from.Node != placement.NodeID(r.Node) {
 		return nil, store.Errorf(store.KindDenied, "heartbeat", "node %d speaks for node %d", from.Node, r.Node)
 	}
@@ -89,9 +85,9 @@ func (s *Server) heartbeat(_ context.Context, from fabric.Peer, req *fabric.Mess
 			return nil, err
 		}
 	}
-	reply := s.beats.take(&r, zone, g.Stats().Term, time.Now())
+	reply := s.beats.take(r, zone, g.Stats().Term, time.Now())
 	reply.Epoch = s.feed.now()
-	return encode(reply)
+	return reply, nil
 }
 
 // zoneOf reads a node's zone from the rows of this replica.

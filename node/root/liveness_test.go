@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 )
@@ -72,7 +73,7 @@ func TestProbesFindWhoCannotBeReached(t *testing.T) {
 	net := fabric.NewNetwork()
 	var rows []*pb.Row
 	for id := uint32(1); id <= 5; id++ {
-		net.Join(placement.NodeID(id)).Handle(MethodPing, ping)
+		rpc.RootPing.Handle(net.Join(placement.NodeID(id)), ping)
 		rows = append(rows, &pb.Row{Key: keyU32(colNode, id), Value: EncodeRow(&pb.NodeRow{Id: id})})
 	}
 	view, live := NewView(), &Live{}
@@ -101,8 +102,8 @@ func TestProbesFindWhoCannotBeReached(t *testing.T) {
 	three.Close()
 	probe()
 	require.Empty(t, p.accused(), "it reaches one of four: it is cut off itself")
-	net.Join(4).Handle(MethodPing, ping)
-	net.Join(3).Handle(MethodPing, ping)
+	rpc.RootPing.Handle(net.Join(4), ping)
+	rpc.RootPing.Handle(net.Join(3), ping)
 	probe()
 	require.Equal(t, []uint32{5}, p.accused())
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/cairn-storage/cairn/node/rpc"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -53,8 +54,7 @@ func (c *Client) ReadName(ctx context.Context, kind store.NameKind, name string)
 	if name == "" {
 		return store.Name{}, noName(name)
 	}
-	var reply pb.ReadNamesReply
-	err := c.atLeader(ctx, MethodReadNames, &pb.ReadNamesRequest{Kind: uint32(kind), Name: name}, &reply)
+	reply, err := atLeader(ctx, c, rpc.RootReadNames, &pb.ReadNamesRequest{Kind: uint32(kind), Name: name})
 	if err != nil {
 		return store.Name{}, err
 	}
@@ -72,10 +72,9 @@ func (c *Client) ListNames(ctx context.Context, kind store.NameKind, owner, afte
 	}
 	out := []store.Name{}
 	for {
-		var reply pb.ReadNamesReply
-		err := c.atLeader(ctx, MethodReadNames, &pb.ReadNamesRequest{
+		reply, err := atLeader(ctx, c, rpc.RootReadNames, &pb.ReadNamesRequest{
 			Kind: uint32(kind), Owner: owner, After: after, Limit: uint32(max(limit-len(out), 0)), MaxBytes: namesBytes,
-		}, &reply)
+		})
 		if err != nil {
 			return nil, err
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 )
 
@@ -53,8 +54,7 @@ func (p *prober) probe(ctx context.Context, view *View, live *Live) {
 	var wg sync.WaitGroup
 	for _, id := range p.choose(others, time.Now()) {
 		wg.Go(func() {
-			reply, err := p.fabric.Call(ctx, id, MethodPing, &fabric.Message{})
-			reply.Release()
+			_, err := rpc.RootPing.Call(ctx, p.fabric, id, nil)
 			p.note(id, err == nil, time.Now())
 		})
 	}

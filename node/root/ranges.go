@@ -10,11 +10,10 @@ import (
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/node/rpc"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
-
-const methodReadRanges fabric.Method = 0x0208
 
 // Ranges returns the ranges of a namespace, in order.
 func (v *View) Ranges(ns store.NS) []*pb.RangeRow {
@@ -48,15 +47,10 @@ func (v *View) Namespaces() map[store.NS]store.Name {
 // Directory reads linearizably the ranges of a namespace that concern a group, or all if that is 0.
 // A view will not do for changing rows: while it loads, it can mix two versions.
 func (c *Client) Directory(ctx context.Context, ns store.NS, group uint32) (*pb.RangeDirectory, error) {
-	var d pb.RangeDirectory
-	return &d, c.atLeader(ctx, methodReadRanges, &pb.RangeDirectory{Ns: uint64(ns), Group: group}, &d)
+	return atLeader(ctx, c, rpc.RootReadRanges, &pb.RangeDirectory{Ns: uint64(ns), Group: group})
 }
 
-func (s *Server) readRanges(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	var d pb.RangeDirectory
-	if err := decode(req, &d); err != nil {
-		return nil, err
-	}
+func (s *Server) readRanges(ctx context.Context, _ fabric.Peer, d *pb.RangeDirectory) (*pb.RangeDirectory, error) {
 	g, err := s.replica()
 	if err != nil {
 		return nil, err
@@ -80,7 +74,7 @@ func (s *Server) readRanges(ctx context.Context, _ fabric.Peer, req *fabric.Mess
 		}
 	}
 	d.Ranges = slices.DeleteFunc(all, func(r *pb.RangeRow) bool { return d.Group != 0 && !Concerns(r, d.Group) })
-	return encode(&d)
+	return d, nil
 }
 
 // changesRanges reports whether a well-formed command may change the ranges of a namespace.

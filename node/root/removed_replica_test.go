@@ -12,6 +12,7 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 )
@@ -24,7 +25,7 @@ func (removedReplica) Self() placement.NodeID { return 1 }
 
 func (removedReplica) Call(ctx context.Context, to placement.NodeID, m fabric.Method, req *fabric.Message) (*fabric.Message, error) {
 	var reply proto.Message = &pb.ReadNamesReply{Epoch: 5}
-	if m == MethodWatch {
+	if m == rpc.RootWatch.Number {
 		var watch pb.WatchRequest
 		if err := proto.Unmarshal(req.Head, &watch); err != nil {
 			return nil, err

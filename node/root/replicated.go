@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/internal/version"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -43,7 +43,7 @@ func (c *Client) WaitReplicated(ctx context.Context) error {
 			case slices.Contains(voters, node):
 				err = c.waitApplied(ctx, node, epoch)
 			case c.view.Version() >= version.V4:
-				err = c.call(ctx, node, methodSaveKeys, nil, &pb.WatchReply{})
+				_, err = rpc.RootSaveKeys.Call(ctx, c.fabric, node, nil)
 			}
 			if err == nil {
 				return nil
@@ -60,13 +60,9 @@ func (c *Client) WaitReplicated(ctx context.Context) error {
 
 // waitApplied waits until the replica on a node has reached an epoch.
 func (c *Client) waitApplied(ctx context.Context, node placement.NodeID, epoch uint64) error {
-	noRows, err := proto.Marshal(&pb.WatchRequest{After: []byte{0xff}})
-	if err != nil {
-		return err
-	}
+	noRows := &pb.WatchRequest{After: []byte{0xff}}
 	for {
-		var reply pb.WatchReply
-		err := c.call(ctx, node, MethodWatch, noRows, &reply)
+		reply, err := rpc.RootWatch.Call(ctx, c.fabric, node, noRows)
 		if err != nil || reply.Epoch >= epoch {
 			return err
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -35,12 +36,11 @@ func TestWaitReplicatedNeedsEveryVoter(t *testing.T) {
 	applied.Store(want - 3)
 	b1 := s.net.Join(2)
 	defer b1.Close()
-	b1.Handle(MethodWatch, func(_ context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-		var r pb.WatchRequest
-		if decode(req, &r) != nil || len(r.After) == 0 {
+	rpc.RootWatch.Handle(b1, func(_ context.Context, _ fabric.Peer, r *pb.WatchRequest) (*pb.WatchReply, error) {
+		if len(r.After) == 0 {
 			return nil, store.Errorf(store.KindUnavailable, "watch map", "not a replica")
 		}
-		return encode(&pb.WatchReply{Epoch: applied.Add(1)})
+		return &pb.WatchReply{Epoch: applied.Add(1)}, nil
 	})
 	require.NoError(t, s.WaitReplicated(ctx))
 	require.Equal(t, want, applied.Load())

@@ -16,13 +16,11 @@ import (
 	"github.com/cairn-storage/cairn/internal/durable"
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
-
-// methodSaveKeys needs cluster version 4.
-const methodSaveKeys fabric.Method = 0x0209
 
 // SavedKeys is a former voter's copy of the rows that hold keys: those of buckets and of KMS.
 //
@@ -39,18 +37,18 @@ type SavedKeys struct {
 // ServeSavedKeys registers the call that saves the keys in the file at path.
 func ServeSavedKeys(c *Client, s *Server, path string) *SavedKeys {
 	k := &SavedKeys{client: c, server: s, path: path}
-	c.fabric.Handle(methodSaveKeys, k.serve)
+	rpc.RootSaveKeys.Handle(c.fabric, k.serve)
 	return k
 }
 
-func (k *SavedKeys) serve(ctx context.Context, _ fabric.Peer, _ *fabric.Message) (*fabric.Message, error) {
+func (k *SavedKeys) serve(ctx context.Context, _ fabric.Peer, _ *pb.Empty) (*pb.Empty, error) {
 	if k.server.Raft() == nil {
-		return &fabric.Message{}, nil
+		return nil, nil
 	}
 	if err := k.client.Sync(ctx); err != nil {
 		return nil, err
 	}
-	return &fabric.Message{}, k.save()
+	return nil, k.save()
 }
 
 func (k *SavedKeys) save() error {

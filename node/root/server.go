@@ -11,17 +11,9 @@ import (
 
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/node/rpc"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
-)
-
-// Methods of the root service.
-const (
-	MethodPropose   fabric.Method = 0x0201
-	MethodWatch     fabric.Method = 0x0202
-	MethodReadNames fabric.Method = 0x0203
-	MethodHeartbeat fabric.Method = 0x0204
-	MethodPing      fabric.Method = 0x0206
 )
 
 // Group is the number of the root's Raft group.
@@ -47,12 +39,12 @@ type Server struct {
 // NewServer returns a server without a replica and registers its calls.
 func NewServer(h *raftgroup.Host, f fabric.Fabric) *Server {
 	s := &Server{host: h, feed: newFeed(), beats: newBeats(), closed: make(chan struct{})}
-	f.Handle(MethodPropose, s.propose)
-	f.Handle(MethodWatch, s.watch)
-	f.Handle(MethodReadNames, s.readNames)
-	f.Handle(MethodHeartbeat, s.heartbeat)
-	f.Handle(MethodPing, ping)
-	f.Handle(methodReadRanges, s.readRanges)
+	rpc.RootPropose.Handle(f, s.propose)
+	rpc.RootWatch.Handle(f, s.watch)
+	rpc.RootReadNames.Handle(f, s.readNames)
+	rpc.RootHeartbeat.Handle(f, s.heartbeat)
+	rpc.RootPing.Handle(f, ping)
+	rpc.RootReadRanges.Handle(f, s.readRanges)
 	return s
 }
 
@@ -97,27 +89,11 @@ func (s *Server) replica() (*raftgroup.Group, error) {
 func (s *Server) Close() { close(s.closed) }
 
 // ping answers a probe; that it arrives is all there is to it.
-func ping(context.Context, fabric.Peer, *fabric.Message) (*fabric.Message, error) {
-	return &fabric.Message{}, nil
+func ping(context.Context, fabric.Peer, *pb.Empty) (*pb.Empty, error) {
+	return nil, nil
 }
 
-func decode(req *fabric.Message, m proto.Message) error {
-	if err := proto.Unmarshal(req.Head, m); err != nil {
-		return store.Errorf(store.KindInvalid, "root call", "%w", err)
-	}
-	return nil
-}
-
-func encode(m proto.Message) (*fabric.Message, error) {
-	head, err := proto.Marshal(m)
-	return &fabric.Message{Head: head}, err
-}
-
-func (s *Server) propose(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	var r pb.ProposeRequest
-	if err := decode(req, &r); err != nil {
-		return nil, err
-	}
+func (s *Server) propose(ctx context.Context, _ fabric.Peer, r *pb.ProposeRequest) (*pb.ProposeReply, error) {
 	g, err := s.replica()
 	if err != nil {
 		return nil, err
@@ -126,7 +102,7 @@ func (s *Server) propose(ctx context.Context, _ fabric.Peer, req *fabric.Message
 	if err != nil {
 		return nil, err
 	}
-	return encode(&pb.ProposeReply{Reply: reply, Epoch: s.feed.now()})
+	return &pb.ProposeReply{Reply: reply, Epoch: s.feed.now()}, nil
 }
 
 // grows reports whether a command is one that a full disk refuses: those by which
@@ -146,11 +122,7 @@ func grows(cmd []byte) bool {
 }
 
 // watch answers with the changes since an epoch, waiting for the first one.
-func (s *Server) watch(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	var r pb.WatchRequest
-	if err := decode(req, &r); err != nil {
-		return nil, err
-	}
+func (s *Server) watch(ctx context.Context, _ fabric.Peer, r *pb.WatchRequest) (*pb.WatchReply, error) {
 	g, err := s.replica()
 	if err != nil {
 		return nil, err
@@ -163,12 +135,12 @@ func (s *Server) watch(ctx context.Context, _ fabric.Peer, req *fabric.Message) 
 			break
 		}
 		if wait == nil {
-			return encode(&pb.WatchReply{Epoch: now, Rows: rows})
+			return &pb.WatchReply{Epoch: now, Rows: rows}, nil
 		}
 		select {
 		case <-wait:
 		case <-timeout.C:
-			return encode(&pb.WatchReply{Epoch: r.Epoch})
+			return &pb.WatchReply{Epoch: r.Epoch}, nil
 		case <-s.closed:
 			return nil, store.Errorf(store.KindUnavailable, "watch map", "the node is stopping")
 		case <-ctx.Done():
@@ -181,7 +153,7 @@ func (s *Server) watch(ctx context.Context, _ fabric.Peer, req *fabric.Message) 
 // page answers with a page of all rows. Later pages may hold newer rows than
 // the first page's epoch says; the changes from that epoch on, which the
 // watcher asks for next, make it whole.
-func (s *Server) page(g *raftgroup.Group, after []byte) (*fabric.Message, error) {
+func (s *Server) page(g *raftgroup.Group, after []byte) (*pb.WatchReply, error) {
 	epoch := s.feed.now() // before the snapshot, so that no change is skipped
 	snap, err := g.ReadLocal()
 	if err != nil {
@@ -209,15 +181,11 @@ func (s *Server) page(g *raftgroup.Group, after []byte) (*fabric.Message, error)
 	if err := it.Close(); err != nil {
 		return nil, err
 	}
-	return encode(reply)
+	return reply, nil
 }
 
 // readNames answers linearizably. With no kind it only tells the epoch.
-func (s *Server) readNames(ctx context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	var r pb.ReadNamesRequest
-	if err := decode(req, &r); err != nil {
-		return nil, err
-	}
+func (s *Server) readNames(ctx context.Context, _ fabric.Peer, r *pb.ReadNamesRequest) (*pb.ReadNamesReply, error) {
 	g, err := s.replica()
 	if err != nil {
 		return nil, err
@@ -237,11 +205,11 @@ func (s *Server) readNames(ctx context.Context, _ fabric.Peer, req *fabric.Messa
 		reply.Epoch = binary.BigEndian.Uint64(v)
 	}
 	if r.Kind != 0 {
-		if reply.Names, reply.More, err = selectNames(snap, &r); err != nil {
+		if reply.Names, reply.More, err = selectNames(snap, r); err != nil {
 			return nil, err
 		}
 	}
-	return encode(reply)
+	return reply, nil
 }
 
 // changesNames reports whether a command may change the name registry.

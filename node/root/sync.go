@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 
+	"github.com/cairn-storage/cairn/node/rpc"
 	pb "github.com/cairn-storage/cairn/proto"
 )
 
@@ -62,8 +63,8 @@ func (c *Client) runSyncs(ctx context.Context, round *syncRound) {
 }
 
 func (c *Client) syncOnce(ctx context.Context) error {
-	var reply pb.ReadNamesReply
-	if err := c.atLeader(ctx, MethodReadNames, &pb.ReadNamesRequest{}, &reply); err != nil {
+	reply, err := atLeader(ctx, c, rpc.RootReadNames, &pb.ReadNamesRequest{})
+	if err != nil {
 		return err
 	}
 	return c.waitEpoch(ctx, reply.Epoch)

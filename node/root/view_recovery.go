@@ -10,6 +10,7 @@ import (
 
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -21,8 +22,8 @@ const maxChanges = raftgroup.MaxCommand - 4<<10
 // Reload brings the view up to date at the root group's leader. After a recovery the view may name
 // none of the group's replicas, and the node would not find them by itself.
 func (c *Client) Reload(ctx context.Context, leader placement.NodeID) error {
-	var now pb.ReadNamesReply
-	if err := c.call(ctx, leader, MethodReadNames, nil, &now); err != nil {
+	now, err := rpc.RootReadNames.Call(ctx, c.fabric, leader, &pb.ReadNamesRequest{})
+	if err != nil {
 		return err
 	}
 	if epoch, _ := c.view.Epoch(); epoch >= now.Epoch {
@@ -48,11 +49,11 @@ func (v *View) Recovered() store.Era {
 	return store.Era(epoch >> epochBits)
 }
 
-// Registers reports whether a call of [MethodPropose] registers a node under its own number.
+// Registers reports whether a call of [rpc.RootPropose] registers a node under its own number.
 func Registers(req *fabric.Message, node placement.NodeID) bool {
-	var r pb.ProposeRequest
+	r, err := rpc.RootPropose.DecodeRequest(req)
 	var c pb.RootCommand
-	if decode(req, &r) != nil || decodeRow(r.Cmd, &c) != nil {
+	if err != nil || decodeRow(r.Cmd, &c) != nil {
 		return false
 	}
 	return c.GetRegister().GetNode().GetId() == uint32(node)

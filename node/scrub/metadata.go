@@ -4,11 +4,10 @@ import (
 	"context"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/raftgroup"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -120,14 +119,7 @@ func MetadataReports(groups []*raftgroup.Group, interval time.Duration) (all []*
 	return all
 }
 
-// MethodSetMetadataSpeed requests comparisons of a node's groups, or paces them.
-const MethodSetMetadataSpeed fabric.Method = 0x0491
-
-func (s *Scrubber) setMetadataSpeed(_ context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	var r pb.ScrubRequest
-	if err := proto.Unmarshal(req.Head, &r); err != nil {
-		return nil, store.Errorf(store.KindInvalid, "scrub", "%w", err)
-	}
+func (s *Scrubber) setMetadataSpeed(_ context.Context, _ fabric.Peer, r *pb.ScrubRequest) (*pb.Empty, error) {
 	for _, g := range s.cfg.Groups() {
 		if r.FullSpeed {
 			g.RequestComparison(true)
@@ -135,18 +127,13 @@ func (s *Scrubber) setMetadataSpeed(_ context.Context, _ fabric.Peer, req *fabri
 			g.PaceComparison()
 		}
 	}
-	return &fabric.Message{}, nil
+	return nil, nil
 }
 
 // SetMetadataSpeed requests a comparison at full speed of every group that a node has a
 // replica of; or, without full, slows those down. Call it for all nodes: a request is
 // carried out by whichever replica leads.
 func SetMetadataSpeed(ctx context.Context, f fabric.Fabric, to placement.NodeID, full bool) error {
-	head, err := proto.Marshal(&pb.ScrubRequest{FullSpeed: full})
-	if err != nil {
-		return err
-	}
-	msg, err := f.Call(ctx, to, MethodSetMetadataSpeed, &fabric.Message{Head: head})
-	msg.Release()
+	_, err := rpc.ScrubSetMetadataSpeed.Call(ctx, f, to, &pb.ScrubRequest{FullSpeed: full})
 	return err
 }

@@ -8,8 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/cairn-storage/cairn/node/blob"
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/fabric"
@@ -18,6 +16,7 @@ import (
 	"github.com/cairn-storage/cairn/node/meta"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -136,20 +135,13 @@ func (s *Scrubber) Report(id placement.DiskID) *pb.ScrubReport {
 	return r
 }
 
-// MethodSetSpeed begins a pass at full speed and a comparison, or returns to the pace.
-const MethodSetSpeed fabric.Method = 0x0490
-
 // Serve registers the calls that [SetSpeed] and [SetMetadataSpeed] make.
 func (s *Scrubber) Serve(f fabric.Fabric) {
-	f.Handle(MethodSetSpeed, s.setSpeed)
-	f.Handle(MethodSetMetadataSpeed, s.setMetadataSpeed)
+	rpc.ScrubSetSpeed.Handle(f, s.setSpeed)
+	rpc.ScrubSetMetadataSpeed.Handle(f, s.setMetadataSpeed)
 }
 
-func (s *Scrubber) setSpeed(_ context.Context, _ fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-	var r pb.ScrubRequest
-	if err := proto.Unmarshal(req.Head, &r); err != nil {
-		return nil, store.Errorf(store.KindInvalid, "scrub", "%w", err)
-	}
+func (s *Scrubber) setSpeed(_ context.Context, _ fabric.Peer, r *pb.ScrubRequest) (*pb.Empty, error) {
 	j, ok := s.jobsOf(placement.DiskID(r.Disk))
 	if !ok {
 		return nil, &store.Error{Op: "scrub", Kind: store.KindUnavailable, Resource: fmt.Sprintf("disk %d", r.Disk), Err: errors.New("it is not open")}
@@ -161,18 +153,13 @@ func (s *Scrubber) setSpeed(_ context.Context, _ fabric.Peer, req *fabric.Messag
 		j.comparer.ask()
 	}
 	j.journal.setSpeed(r.FullSpeed)
-	return &fabric.Message{}, nil
+	return nil, nil
 }
 
 // SetSpeed has a disk begin new passes over its shards and its journal at full speed, and
 // a comparison; or, without full, go on at its usual pace. Reports show it once the call has returned.
 func SetSpeed(ctx context.Context, f fabric.Fabric, to placement.NodeID, d placement.DiskID, full bool) error {
-	head, err := proto.Marshal(&pb.ScrubRequest{Disk: uint32(d), FullSpeed: full})
-	if err != nil {
-		return err
-	}
-	msg, err := f.Call(ctx, to, MethodSetSpeed, &fabric.Message{Head: head})
-	msg.Release()
+	_, err := rpc.ScrubSetSpeed.Call(ctx, f, to, &pb.ScrubRequest{Disk: uint32(d), FullSpeed: full})
 	return err
 }
 

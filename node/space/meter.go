@@ -13,6 +13,7 @@ import (
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -159,9 +160,9 @@ func (m *Meter) survey() {
 	nodes := m.nodes()
 	s := &survey{began: time.Now(), put: m.put.Load(), maxAge: max(maxAge, agePerNode*time.Duration(len(nodes)))}
 	withReserve := m.view.Version() >= version.V4
-	method, fields := MethodSpace, (*Report).wire
+	method, fields := rpc.SpaceReport, (*Report).wire
 	if withReserve {
-		method, fields = MethodReserve, (*Report).wireWithReserve
+		method, fields = rpc.SpaceReportReserve, (*Report).wireWithReserve
 	}
 	reports := askAll(m.life, m.fabric, nodes, method, fields)
 	if topo, err := m.view.Topology(); err == nil { // else the figure is not known

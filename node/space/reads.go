@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -19,7 +20,7 @@ type Reads struct {
 func (m *Meter) Reads(ctx context.Context) (Reads, error) {
 	nodes := m.nodes()
 	sent := time.Now()
-	answers := askAll(ctx, m.fabric, nodes, MethodReads, (*NodeReads).wire)
+	answers := askAll(ctx, m.fabric, nodes, rpc.SpaceReads, (*NodeReads).wire)
 	out := Reads{Blobs: map[store.BlobID]bool{}}
 	var oldest time.Duration
 	for _, node := range nodes {

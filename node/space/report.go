@@ -8,16 +8,10 @@ import (
 	"github.com/cairn-storage/cairn/internal/wire"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
-)
-
-// Methods that every node serves.
-const (
-	MethodSpace fabric.Method = 0x0640
-	MethodReads fabric.Method = 0x0641
-	// MethodReserve is MethodSpace with the figures of the reserve. It needs cluster version 4.
-	MethodReserve fabric.Method = 0x0642
 )
 
 const (
@@ -79,29 +73,29 @@ func (r *NodeReads) wire(c *wire.Coder) {
 
 // Serve registers the calls by which other nodes ask this one.
 func Serve(f fabric.Fabric, space func() *Report, reads func() *NodeReads) {
-	f.Handle(MethodSpace, func(context.Context, fabric.Peer, *fabric.Message) (*fabric.Message, error) {
+	rpc.SpaceReport.Handle(f, func(context.Context, fabric.Peer, *pb.Empty) ([]byte, error) {
 		return reply(space().wire), nil
 	})
-	f.Handle(MethodReserve, func(context.Context, fabric.Peer, *fabric.Message) (*fabric.Message, error) {
+	rpc.SpaceReportReserve.Handle(f, func(context.Context, fabric.Peer, *pb.Empty) ([]byte, error) {
 		return reply(space().wireWithReserve), nil
 	})
-	f.Handle(MethodReads, func(context.Context, fabric.Peer, *fabric.Message) (*fabric.Message, error) {
+	rpc.SpaceReads.Handle(f, func(context.Context, fabric.Peer, *pb.Empty) ([]byte, error) {
 		return reply(reads().wire), nil
 	})
 }
 
-func reply(fields func(*wire.Coder)) *fabric.Message {
+func reply(fields func(*wire.Coder)) []byte {
 	c := wire.NewWriter(formats.Newest)
 	fields(c)
-	return &fabric.Message{Head: c.B}
+	return c.B
 }
 
 // Ask returns the reports of those nodes that answer.
 func Ask(ctx context.Context, f fabric.Fabric, nodes []placement.NodeID) map[placement.NodeID]*Report {
-	return askAll(ctx, f, nodes, MethodSpace, (*Report).wire)
+	return askAll(ctx, f, nodes, rpc.SpaceReport, (*Report).wire)
 }
 
-func askAll[T any](ctx context.Context, f fabric.Fabric, nodes []placement.NodeID, m fabric.Method, fields func(*T, *wire.Coder)) map[placement.NodeID]*T {
+func askAll[T any](ctx context.Context, f fabric.Fabric, nodes []placement.NodeID, m *rpc.Method[*pb.Empty, []byte], fields func(*T, *wire.Coder)) map[placement.NodeID]*T {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	var mu sync.Mutex
@@ -109,13 +103,12 @@ func askAll[T any](ctx context.Context, f fabric.Fabric, nodes []placement.NodeI
 	out := map[placement.NodeID]*T{}
 	for _, node := range nodes {
 		calls.Go(func() {
-			msg, err := f.Call(ctx, node, m, &fabric.Message{})
+			msg, err := m.Call(ctx, f, node, nil)
 			if err != nil {
 				return
 			}
-			defer msg.Release()
 			v := new(T)
-			if formats.Decode(msg.Head, func(c *wire.Coder) { fields(v, c) }, store.KindInternal, "space report") != nil {
+			if formats.Decode(msg, func(c *wire.Coder) { fields(v, c) }, store.KindInternal, "space report") != nil {
 				return
 			}
 			mu.Lock()

@@ -27,14 +27,9 @@ import (
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
-)
-
-const (
-	methodLoad        fabric.Method = 0x0630
-	methodDiagnostics fabric.Method = 0x0631
-	methodTrace       fabric.Method = 0x0632
 )
 
 const (
@@ -73,14 +68,17 @@ func New(cfg Config) *Inspector {
 	in.process.MustRegister(collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	in.runtime.MustRegister(collectors.NewGoCollector())
 	if cfg.Node != nil {
-		handle(cfg.Node.Fabric(), methodLoad, in.OwnLoad)
-		handle(cfg.Node.Fabric(), methodDiagnostics, in.ownDiagnostics)
-		handleWith(cfg.Node.Fabric(), methodTrace, in.tracer.latest)
+		handle(cfg.Node.Fabric(), rpc.InspectLoad, in.OwnLoad)
+		handle(cfg.Node.Fabric(), rpc.InspectDiagnostics, in.ownDiagnostics)
+		handleWith(cfg.Node.Fabric(), rpc.InspectTrace, in.tracer.latest)
 	}
 	return in
 }
 
-func handle[T any](f fabric.Fabric, m fabric.Method, respond func(context.Context) (T, error)) {
+// jsonMethod is a call whose request and reply are JSON.
+type jsonMethod = rpc.Method[[]byte, []byte]
+
+func handle[T any](f fabric.Fabric, m *jsonMethod, respond func(context.Context) (T, error)) {
 	handleWith(f, m, ignoring(respond))
 }
 
@@ -89,10 +87,10 @@ func ignoring[T any](f func(context.Context) (T, error)) func(context.Context, s
 }
 
 // handleWith serves a method that takes a query. An empty request is the zero query.
-func handleWith[Q, T any](f fabric.Fabric, m fabric.Method, respond func(context.Context, Q) (T, error)) {
-	f.Handle(m, func(ctx context.Context, _ fabric.Peer, request *fabric.Message) (*fabric.Message, error) {
+func handleWith[Q, T any](f fabric.Fabric, m *jsonMethod, respond func(context.Context, Q) (T, error)) {
+	m.Handle(f, func(ctx context.Context, _ fabric.Peer, body []byte) ([]byte, error) {
 		var query Q
-		if body := slices.Concat(request.Body...); len(body) > 0 {
+		if len(body) > 0 {
 			if err := json.Unmarshal(body, &query); err != nil {
 				return nil, err
 			}
@@ -101,8 +99,7 @@ func handleWith[Q, T any](f fabric.Fabric, m fabric.Method, respond func(context
 		if err != nil {
 			return nil, err
 		}
-		body, err := json.Marshal(v)
-		return &fabric.Message{Body: [][]byte{body}}, err
+		return json.Marshal(v)
 	})
 }
 
@@ -129,11 +126,11 @@ func (in *Inspector) members() []member {
 	return all
 }
 
-func ask[T any](ctx context.Context, in *Inspector, to member, m fabric.Method, own func(context.Context) (T, error)) (T, error) {
+func ask[T any](ctx context.Context, in *Inspector, to member, m *jsonMethod, own func(context.Context) (T, error)) (T, error) {
 	return askWith(ctx, in, to, m, struct{}{}, ignoring(own))
 }
 
-func askWith[Q, T any](ctx context.Context, in *Inspector, to member, m fabric.Method, query Q, own func(context.Context, Q) (T, error)) (v T, err error) {
+func askWith[Q, T any](ctx context.Context, in *Inspector, to member, m *jsonMethod, query Q, own func(context.Context, Q) (T, error)) (v T, err error) {
 	if to.self {
 		return own(ctx, query)
 	}
@@ -141,14 +138,13 @@ func askWith[Q, T any](ctx context.Context, in *Inspector, to member, m fabric.M
 	if err != nil {
 		return v, err
 	}
-	reply, err := in.cfg.Node.Fabric().Call(ctx, to.id, m, &fabric.Message{Body: [][]byte{body}})
+	reply, err := m.Call(ctx, in.cfg.Node.Fabric(), to.id, body)
 	if notServed(err) {
 		return v, &store.Error{Op: "inspect node", Kind: store.KindUnavailable, Resource: to.name, Err: errUnsupported}
 	} else if err != nil {
 		return v, err
 	}
-	defer reply.Release()
-	err = json.Unmarshal(slices.Concat(reply.Body...), &v)
+	err = json.Unmarshal(reply, &v)
 	return v, err
 }
 
@@ -166,7 +162,7 @@ func (in *Inspector) Load(ctx context.Context) *client.Load {
 	var wg sync.WaitGroup
 	for i, m := range members {
 		wg.Go(func() {
-			load, err := ask(ctx, in, m, methodLoad, in.OwnLoad)
+			load, err := ask(ctx, in, m, rpc.InspectLoad, in.OwnLoad)
 			if err != nil {
 				load = client.NodeLoad{Error: err.Error(), Unsupported: errors.Is(err, errUnsupported)}
 			}
@@ -184,7 +180,7 @@ func (in *Inspector) Diagnostics(ctx context.Context, name string) (*client.Node
 	defer cancel()
 	for _, m := range in.members() {
 		if m.name == name {
-			return ask(ctx, in, m, methodDiagnostics, in.ownDiagnostics)
+			return ask(ctx, in, m, rpc.InspectDiagnostics, in.ownDiagnostics)
 		}
 	}
 	return nil, &store.Error{Op: "inspect node", Kind: store.KindNotFound, Resource: fmt.Sprintf("%q", name), Hint: "`cairn top` lists the names"}

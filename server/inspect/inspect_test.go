@@ -11,6 +11,7 @@ import (
 
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -66,10 +67,10 @@ func TestNodeWithoutTheMethod(t *testing.T) {
 	network := fabric.NewNetwork()
 	asking, earlier := network.Join(1), network.Join(2)
 	defer asking.Close()
-	_, err := asking.Call(t.Context(), 2, methodLoad, &fabric.Message{})
+	_, err := asking.Call(t.Context(), 2, rpc.InspectLoad.Number, &fabric.Message{})
 	assert.True(t, notServed(err), "%v", err)
 	earlier.Close()
-	_, err = asking.Call(t.Context(), 2, methodLoad, &fabric.Message{})
+	_, err = asking.Call(t.Context(), 2, rpc.InspectLoad.Number, &fabric.Message{})
 	require.Error(t, err)
 	assert.False(t, notServed(err), "a node that is down: %v", err)
 }

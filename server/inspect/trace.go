@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/node/rpc"
 )
 
 const (
@@ -75,7 +76,7 @@ func (in *Inspector) Trace(ctx context.Context, q client.TraceQuery) *client.Tra
 	var wg sync.WaitGroup
 	for _, m := range in.members() {
 		wg.Go(func() {
-			found, err := askWith(ctx, in, m, methodTrace, q, in.tracer.latest)
+			found, err := askWith(ctx, in, m, rpc.InspectTrace, q, in.tracer.latest)
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {

@@ -4,13 +4,12 @@ import (
 	"context"
 	"sync"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 )
@@ -47,13 +46,8 @@ func PeersOf(n *node.Node) func(context.Context) []Peer {
 }
 
 func ask(ctx context.Context, f fabric.Fabric, id placement.NodeID) *pb.RootKeyReport {
-	msg, err := f.Call(ctx, id, health.MethodReport, &fabric.Message{})
+	report, err := rpc.HealthReport.Call(ctx, f, id, nil)
 	if err != nil {
-		return nil
-	}
-	defer msg.Release()
-	var report pb.ReportReply
-	if proto.Unmarshal(msg.Head, &report) != nil {
 		return nil
 	}
 	return report.RootKeys

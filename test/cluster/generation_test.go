@@ -19,6 +19,7 @@ import (
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/node/recovery"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/node/testcluster"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
@@ -317,9 +318,6 @@ func TestRecoveryWithLossFinalizesAnUpgrade(t *testing.T) {
 	require.Greater(t, l.bucket("c1", "new").ID(), lost.ID())
 }
 
-// methodGivenUp is the call by which a survivor tells a node that it was given up.
-const methodGivenUp fabric.Method = 0x0236
-
 // cutOff partitions c1 from the others. Of the calls from c1, those that pass get through.
 func (l *lossDrill) cutOff(pass ...fabric.Method) {
 	c1 := l.Node("c1").ID()
@@ -338,7 +336,7 @@ func TestGivenUpNodesStopWhenASurvivorReachesThem(t *testing.T) {
 	require.NoError(t, putAt(l.Cluster, "a1", ns, "k", patience))
 	l.cutOff()
 	l.recoverAt("c1")
-	l.cutOff(methodGivenUp)
+	l.cutOff(rpc.IdentityGivenUp.Number)
 	for range 2 {
 		select {
 		case err := <-stopped:

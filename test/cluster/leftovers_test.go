@@ -8,9 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/fabric"
-	"github.com/cairn-storage/cairn/node/fill"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/node/testcluster"
 	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/placement"
@@ -24,7 +23,7 @@ func TestDamagedRemnantsAreNotLosses(t *testing.T) {
 	c := startScrubbed(t, 0)
 	damaging, damaged := context.WithCancel(t.Context())
 	c.Net.SetFaults(func(_, _ placement.NodeID, m fabric.Method) fabric.Fault {
-		if m == data.MethodDescribe {
+		if m == rpc.DataDescribe.Number {
 			<-damaging.Done() // no repair sees half of the damage
 		}
 		return fabric.Fault{}
@@ -108,7 +107,7 @@ func TestOwedShardsAreNotFindings(t *testing.T) {
 	t.Parallel()
 	c := startScrubbed(t, 0)
 	c.Net.SetFaults(func(_, _ placement.NodeID, m fabric.Method) fabric.Fault {
-		return fabric.Fault{DropRequest: m == fill.MethodRepair}
+		return fabric.Fault{DropRequest: m == rpc.FillRepair.Number}
 	})
 	p := c.blob("k", 1<<20)
 	c.forget(p.Blob, 1)

@@ -16,7 +16,7 @@ import (
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/node/recovery"
-	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/node/testcluster"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
@@ -164,7 +164,7 @@ func TestNoRaftCallOfTheOtherHalfPassesDuringARecovery(t *testing.T) {
 		f.outbid()
 		id := c1.ID()
 		f.Net.SetFaults(func(from, _ placement.NodeID, m fabric.Method) fabric.Fault {
-			return fabric.Fault{DropRequest: from == id && m == methodGivenUp}
+			return fabric.Fault{DropRequest: from == id && m == rpc.IdentityGivenUp.Number}
 		})
 		time.Sleep(4 * time.Second) // a leader's appends back off
 		f.cutOff()
@@ -182,9 +182,9 @@ func TestAnyCallToASurvivorStopsTheOtherHalf(t *testing.T) {
 	f.recoverAt("c1")
 	c1, a2 := f.Node("c1").ID(), f.Node("a2")
 	f.Net.SetFaults(func(from, to placement.NodeID, m fabric.Method) fabric.Fault {
-		return fabric.Fault{DropRequest: (from == c1) != (to == c1) && m != root.MethodPing}
+		return fabric.Fault{DropRequest: (from == c1) != (to == c1) && m != rpc.RootPing.Number}
 	})
-	_, err := a2.Recovery().Fabric.Call(t.Context(), c1, root.MethodPing, &fabric.Message{})
+	_, err := a2.Recovery().Fabric.Call(t.Context(), c1, rpc.RootPing.Number, &fabric.Message{})
 	require.Error(t, err)
 	f.requireStopped("a2")
 }

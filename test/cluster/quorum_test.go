@@ -22,6 +22,7 @@ import (
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/node/recovery"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/node/testcluster"
 	"github.com/cairn-storage/cairn/node/topology"
 	"github.com/cairn-storage/cairn/placement"
@@ -53,9 +54,6 @@ func awaitVoters(t *testing.T, c *testcluster.Cluster, at string, want ...string
 	}, patience, 200*time.Millisecond)
 }
 
-// methodTail is the call by which survivors copy each other's logs.
-const methodTail fabric.Method = 0x0108
-
 // Only the last survivor has the latest writes, and the others cannot copy them before the recovery.
 func TestRecoveryTakesTheMostAdvancedLog(t *testing.T) {
 	t.Parallel()
@@ -67,7 +65,7 @@ func TestRecoveryTakesTheMostAdvancedLog(t *testing.T) {
 		require.NoError(t, putAt(c, "a1", ns, fmt.Sprint(i), patience))
 	}
 	c.Net.SetFaults(func(_, _ placement.NodeID, m fabric.Method) fabric.Fault {
-		return fabric.Fault{DropRequest: m == methodTail}
+		return fabric.Fault{DropRequest: m == rpc.RaftTail.Number}
 	})
 	lost := []string{"a1", "a2", "b1"}
 	_, err := c.Node("c2").Recovery().Plan(t.Context(), recovery.Request{Lost: []string{"a1", "b2", "c1"}})

@@ -13,10 +13,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/node/scrub"
 	"github.com/cairn-storage/cairn/node/testcluster"
 	"github.com/cairn-storage/cairn/objectapi/machine"
@@ -218,7 +218,7 @@ func TestComparisonFindsMissingShards(t *testing.T) {
 // beginStuckMove gives a slot to the other node of its zone, whose fill gets nowhere.
 func (c *scrubbed) beginStuckMove(blob store.BlobID, slot int) {
 	c.Net.SetFaults(func(_, _ placement.NodeID, m fabric.Method) fabric.Fault {
-		return fabric.Fault{DropRequest: m == data.MethodFence}
+		return fabric.Fault{DropRequest: m == rpc.DataFence.Number}
 	})
 	pg := c.group(blob)
 	to, _ := diskOf(c.Cluster, c.Names()[slices.Index(c.Names(), c.holder(blob, slot))^1])

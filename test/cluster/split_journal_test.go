@@ -16,6 +16,7 @@ import (
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/recovery"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/node/testcluster"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -132,16 +133,13 @@ func TestJournalsOpenAfterTheRestoreOfABackupFromBeforeARecovery(t *testing.T) {
 	}, patience, 100*time.Millisecond)
 }
 
-// methodInspect is the first call of a recovery.
-const methodInspect fabric.Method = 0x0230
-
 func TestOldCoordinatorMayRecoverOnlyWithoutLoss(t *testing.T) {
 	l := startLossDrill(t, testcluster.Options{})
 	a1, b1, c1 := l.Node("a1"), l.Node("b1"), l.Node("c1")
 	inspect := func(lost ...uint32) error {
 		head, err := proto.Marshal(&pb.LostNodes{Nodes: lost})
 		require.NoError(t, err)
-		_, err = a1.Fabric().Call(t.Context(), c1.ID(), methodInspect, &fabric.Message{Head: head})
+		_, err = a1.Fabric().Call(t.Context(), c1.ID(), rpc.RecoveryInspect.Number, &fabric.Message{Head: head})
 		return err
 	}
 	require.NoError(t, inspect(uint32(b1.ID())))

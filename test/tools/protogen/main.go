@@ -3,6 +3,7 @@
 //
 //	protogen [-check] DIR
 //
+// Messages go beside their files, and the methods of services to node/rpc.
 // With -check it writes nothing, and fails if a generated file is out of date.
 package main
 
@@ -78,6 +79,9 @@ func generate(dir string) (map[string]string, error) {
 			gengo.GenerateFile(plugin, f)
 		}
 	}
+	if err := generateCalls(plugin); err != nil {
+		return nil, err
+	}
 	response := plugin.Response()
 	if response.Error != nil {
 		return nil, errors.New(response.GetError())
@@ -96,7 +100,7 @@ func compile(dir string) (*pluginpb.CodeGeneratorRequest, error) {
 		return nil, errors.Join(fmt.Errorf("no .proto files in %s", dir), err)
 	}
 	compiler := protocompile.Compiler{
-		Resolver:       &protocompile.SourceResolver{ImportPaths: []string{dir}},
+		Resolver:       protocompile.WithStandardImports(&protocompile.SourceResolver{ImportPaths: []string{dir}}),
 		SourceInfoMode: protocompile.SourceInfoStandard,
 	}
 	compiled, err := compiler.Compile(context.Background(), names...)
