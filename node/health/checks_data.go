@@ -50,14 +50,20 @@ func findRedundancy(v *view) (out []Condition) {
 // unplacedShards returns, by policy, the most slots of a used placement group that are still
 // assigned to disks that are marked out or retired.
 func (o *Outlook) unplacedShards() map[placement.PolicyID]int {
-	most, used := map[placement.PolicyID]int{}, o.f.used()
+	most := map[placement.PolicyID]int{}
+	counted := o.f.countedDisks()
 	for i := range o.f.PGs {
 		pg := &o.f.PGs[i]
-		if o.topo == nil || pg.State == placement.StateRetired || !used(pg) {
+		if o.topo == nil || pg.State == placement.StateRetired || !o.used(pg) {
 			continue
 		}
-		placed := slices.DeleteFunc(slices.Clone(pg.Holders), func(d placement.DiskID) bool { return !o.topo.Counted(d) })
-		most[pg.Policy] = max(most[pg.Policy], len(pg.Holders)-len(placed))
+		unplaced := 0
+		for _, d := range pg.Holders {
+			if !counted.has(d) {
+				unplaced++
+			}
+		}
+		most[pg.Policy] = max(most[pg.Policy], unplaced)
 	}
 	return most
 }

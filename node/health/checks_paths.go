@@ -63,7 +63,7 @@ func findMissingPaths(v *view) (out []Condition) {
 
 // findSharedDevices reports disks that fail together although they are configured apart.
 func findSharedDevices(v *view) (out []Condition) {
-	drives, groups := v.drives(), map[uint64][]*pb.DiskRow{}
+	drives, groups := v.sharedDrives(), map[uint64][]*pb.DiskRow{}
 	for _, row := range v.Facts.Disks {
 		if d, ok := drives[placement.DiskID(row.Id)]; ok {
 			groups[d.id] = append(groups[d.id], row)
@@ -72,6 +72,9 @@ func findSharedDevices(v *view) (out []Condition) {
 	// The drives that have several shards of one placement group.
 	crowded := map[uint64]bool{}
 	for i := range v.PGs {
+		if !crowds(&v.PGs[i], drives) {
+			continue
+		}
 		holders := v.PGs[i].Holders
 		for j, d := range holders {
 			if at, ok := drives[d]; ok && slices.ContainsFunc(holders[:j], func(e placement.DiskID) bool { return drives[e].id == at.id }) {

@@ -2,6 +2,7 @@ package health
 
 import (
 	"slices"
+	"sync"
 
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
@@ -27,14 +28,18 @@ func (f *Facts) Topology() (*placement.Topology, error) {
 // used selects the rows that a margin is about: those that hold shards, or may do
 // so for all that is known, and those that the standard class writes to next.
 func (f *Facts) used() func(*placement.PG) bool {
-	holds := map[placement.PGID]bool{}
+	var holds idSet[placement.PGID]
+	reports := map[*pb.ReportReply]bool{}
 	heard := map[placement.DiskID]bool{}
 	for _, d := range f.Disks {
 		if r := f.ReportOf(d.Node); r != nil && f.stall(d.Node, d.Id) == nil {
 			heard[placement.DiskID(d.Id)] = f.Beats[placement.DiskID(d.Id)] != nil || f.LiveAge > staleAfter
-			for _, pg := range r.UsedPgs {
-				holds[placement.PGID(pg)] = true
-			}
+			reports[r] = true
+		}
+	}
+	for r := range reports {
+		for _, pg := range r.UsedPgs {
+			holds.add(placement.PGID(pg))
 		}
 	}
 	standard := map[placement.PolicyID]bool{}
@@ -43,7 +48,7 @@ func (f *Facts) used() func(*placement.PG) bool {
 	}
 	return func(pg *placement.PG) bool {
 		mayHold := pg.Class != placement.PGFallback || slices.Contains(f.Cluster.GetUsedFallbacks(), uint32(pg.ID))
-		return holds[pg.ID] || standard[pg.Policy] && pg.Class == placement.PGNormal || mayHold && !vouched(pg, heard)
+		return holds.has(pg.ID) || standard[pg.Policy] && pg.Class == placement.PGNormal || mayHold && !vouched(pg, heard)
 	}
 }
 
@@ -101,24 +106,31 @@ func share(row *pb.DiskRow, b *pb.DiskBeat) float64 {
 	return 1 - min(float64(b.Free)/float64(row.Bytes), 1)
 }
 
+// countedDisks returns the disks that are neither out nor retired.
+func (f *Facts) countedDisks() (counted idSet[placement.DiskID]) {
+	for _, d := range f.Disks {
+		if placement.AdminState(d.Admin).Counted() {
+			counted.add(placement.DiskID(d.Id))
+		}
+	}
+	return counted
+}
+
 // repairs tells of the rows that are not where they should be.
 func (f *Facts) repairs() Repairs {
 	r := Repairs{Total: len(f.PGs), Fills: []Fill{}}
-	counted := map[placement.DiskID]bool{}
-	for _, d := range f.Disks {
-		counted[placement.DiskID(d.Id)] = placement.AdminState(d.Admin).Counted()
-	}
-	sizes, toBegin := f.SlotBytes(), int64(0)
+	counted := f.countedDisks()
+	sizes, toBegin := sync.OnceValue(f.SlotBytes), int64(0)
 	for i := range f.PGs {
 		pg := &f.PGs[i]
 		lost := 0
 		for _, d := range pg.Holders {
-			if !counted[d] {
+			if !counted.has(d) {
 				lost++
+				toBegin += sizes()[pg.ID]
 			}
 		}
 		r.Lost += lost
-		toBegin += int64(lost) * sizes[pg.ID]
 		r.Slots += pg.Moving()
 		if lost == 0 && pg.Moving() == 0 {
 			r.Done++

@@ -34,16 +34,36 @@ type drive struct {
 	id   uint64
 }
 
-// drives returns the drive of each disk that is counted and has reported one.
-func (f *Facts) drives() map[placement.DiskID]drive {
+// sharedDrives returns the drive of each counted disk that reports the same drive id as another one.
+func (f *Facts) sharedDrives() map[placement.DiskID]drive {
 	drives := map[placement.DiskID]drive{}
+	disks := map[uint64]int{}
 	for _, row := range f.Disks {
 		id := placement.DiskID(row.Id)
 		if d := f.Beats[id].GetDrive(); d != 0 && placement.AdminState(row.Admin).Counted() {
 			drives[id] = drive{row.Node, d}
+			disks[d]++
 		}
 	}
+	maps.DeleteFunc(drives, func(_ placement.DiskID, d drive) bool { return disks[d.id] == 1 })
 	return drives
+}
+
+// crowds reports whether two slots of a group may be on one drive.
+func crowds(pg *placement.PG, drives map[placement.DiskID]drive) bool {
+	if len(drives) == 0 {
+		return false
+	}
+	seen := make([]uint64, 0, placement.MaxShards)
+	for _, d := range pg.Holders {
+		if at, shared := drives[d]; shared {
+			if slices.Contains(seen, at.id) {
+				return true
+			}
+			seen = append(seen, at.id)
+		}
+	}
+	return false
 }
 
 // shardsByDrive counts the slots of a group on each drive, the largest count first.
@@ -64,10 +84,10 @@ func shardsByDrive(pg *placement.PG, drives map[placement.DiskID]drive) []int {
 // countDrivesOnce restates how many disks a policy can lose, now and when all is well, in
 // drives: the disks on one drive fail together.
 func (f *Facts) countDrivesOnce(p *Policy) {
-	drives := f.drives()
+	drives := f.sharedDrives()
 	now, atBest := p.margin.Disks, p.promise.Disks
 	for i := range f.PGs {
-		if pg := &f.PGs[i]; pg.Policy == p.ID && pg.Class == placement.PGNormal && pg.State != placement.StateRetired {
+		if pg := &f.PGs[i]; pg.Policy == p.ID && pg.Class == placement.PGNormal && pg.State != placement.StateRetired && crowds(pg, drives) {
 			counts := shardsByDrive(pg, drives)
 			if counts[0] > 1 {
 				now, atBest = min(now, drivesWithin(counts, p.margin.Disks)), min(atBest, drivesWithin(counts, p.promise.Disks))

@@ -15,7 +15,13 @@ func ServesReads(working, voters int) bool { return voters >= 4 && 2*working == 
 // Voters returns the nodes that vote in a group, by its leader or else by its most advanced
 // replica. The group's row says which should, and stands in if no replica responds.
 func (f *Facts) Voters(row *pb.GroupRow) []uint32 {
-	_, best := f.Leader(row.Id)
+	_, leader := f.Leader(row.Id)
+	return f.votersUnder(leader, row)
+}
+
+// votersUnder is [Facts.Voters] for a caller that has looked for the leader, which reads every report.
+func (f *Facts) votersUnder(leader *pb.ReplicaReport, row *pb.GroupRow) []uint32 {
+	best := leader
 	if best == nil {
 		for _, m := range row.Members {
 			if r := f.replica(m.Node, row.Id); r.GetApplied() > best.GetApplied() {

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // Verdict sums a cluster up.
@@ -155,7 +156,8 @@ type Group struct {
 	MajorityZone string `json:"majority_zone,omitempty"` // in a cluster of two zones
 
 	voters        []uint32
-	writes, reads placement.Margin // what leaves a majority, and what leaves a read quorum
+	leader        *pb.ReplicaReport // nil if none responds
+	writes, reads placement.Margin  // what leaves a majority, and what leaves a read quorum
 }
 
 // Replica is one voter of a group.

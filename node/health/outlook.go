@@ -28,6 +28,8 @@ type Outlook struct {
 	disks   map[placement.DiskID]diskState
 	retired map[placement.DiskID]bool
 	backlog *backlog
+	serving idSet[placement.DiskID]
+	used    func(*placement.PG) bool // see [Facts.used]; nil without topo
 }
 
 // Outlook computes the state after a loss. If the map is inconsistent, it returns an error and an
@@ -42,6 +44,12 @@ func (f *Facts) Outlook(loss Loss) (*Outlook, error) {
 		return o, err
 	}
 	o.topo = topo
+	o.used = f.used()
+	for d, state := range o.disks {
+		if state == diskServes && topo.Counted(d) {
+			o.serving.add(d)
+		}
+	}
 	o.addPolicies()
 	o.Data.blobs = o.Data.margin
 	o.addJournals()
@@ -53,9 +61,7 @@ func (f *Facts) Outlook(loss Loss) (*Outlook, error) {
 }
 
 // serves reports whether promises may count on the shards of a disk.
-func (o *Outlook) serves(d placement.DiskID) bool {
-	return o.disks[d] == diskServes && o.topo != nil && o.topo.Counted(d)
-}
+func (o *Outlook) serves(d placement.DiskID) bool { return o.serving.has(d) }
 
 // mayServe reports whether nothing proves that the shards of a disk are unreadable.
 func (o *Outlook) mayServe(d placement.DiskID) bool {
@@ -80,7 +86,7 @@ func (o *Outlook) addPolicies() {
 		}
 		return m
 	}
-	for i, h := range placement.MarginsBy(o.f.Policies, o.f.PGs, o.f.used(), margin) {
+	for i, h := range placement.MarginsBy(o.f.Policies, o.f.PGs, o.used, margin) {
 		policy := o.f.Policies[i]
 		p := policyOf(o.topo, policy, h)
 		p.unproven = unproven[p.ID]

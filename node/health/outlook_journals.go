@@ -133,7 +133,7 @@ func (o *Outlook) unflushedBlobMargins() (margins []placement.Margin) {
 	margin := func(p placement.Policy, pg *placement.PG) placement.Margin {
 		return o.byAckRule(p, pg, o.backlog.damagedIn(pg))
 	}
-	for i, h := range placement.MarginsBy(o.f.Policies, o.f.PGs, o.f.used(), margin) {
+	for i, h := range placement.MarginsBy(o.f.Policies, o.f.PGs, o.used, margin) {
 		if h.Rows > 0 && o.f.Policies[i].Class == store.ClassStandard {
 			margins = append(margins, h.Margin)
 		}

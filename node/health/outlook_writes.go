@@ -83,7 +83,7 @@ func (o *Outlook) needsEveryDisk() bool {
 	if code.Level != placement.LevelDisk || o.topo == nil {
 		return false
 	}
-	drives := o.f.drives()
+	drives := o.f.sharedDrives()
 	return slices.ContainsFunc(o.topo.Disks(), func(lost placement.Disk) bool {
 		lostDrive, known := drives[lost.ID]
 		remains := func(d placement.DiskID) bool {

@@ -20,13 +20,13 @@ const leeway = 1.5
 // Pace is about the slots that move, and so many more, of so many bytes, that are to begin.
 // The range spans what the recent and the longer rate of bytes and that of slots predict.
 func (f *Facts) Pace(slots int, bytes int64) Pace {
+	if slots == 0 && !slices.ContainsFunc(f.PGs, func(pg placement.PG) bool { return pg.Moving() > 0 }) {
+		return Pace{}
+	}
 	sizes := f.SlotBytes()
 	for i := range f.PGs {
 		slots += f.PGs[i].Moving()
 		bytes += int64(f.PGs[i].Moving()) * sizes[f.PGs[i].ID]
-	}
-	if slots == 0 {
-		return Pace{}
 	}
 	var recent, longer, slotRate float64
 	for _, n := range f.Nodes {
@@ -65,9 +65,13 @@ func (e estimate) span() []Seconds {
 // that have shards. To count each group's would read every index whole.
 func (f *Facts) SlotBytes() map[placement.PGID]int64 {
 	sizes, held := map[placement.PGID]int64{}, map[placement.DiskID]int64{}
+	var used idSet[placement.PGID]
 	for _, n := range f.Nodes {
 		for _, pg := range f.ReportOf(n.Id).GetUsedPgs() {
-			sizes[placement.PGID(pg)] = 0
+			if id := placement.PGID(pg); !used.has(id) {
+				used.add(id)
+				sizes[id] = 0
+			}
 		}
 		for _, d := range f.ReportOf(n.Id).GetDisks() {
 			held[placement.DiskID(d.Disk)] = int64(d.ShardBytes)
@@ -75,9 +79,11 @@ func (f *Facts) SlotBytes() map[placement.PGID]int64 {
 	}
 	var bytes, slots int64
 	for _, pg := range f.PGs {
-		_, used := sizes[pg.ID]
+		if !used.has(pg.ID) {
+			continue
+		}
 		for _, d := range pg.Holders {
-			if b, answered := held[d]; used && answered {
+			if b, answered := held[d]; answered {
 				bytes, slots, held[d] = bytes+b, slots+1, 0
 			}
 		}

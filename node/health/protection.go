@@ -74,11 +74,9 @@ func findBrokenMirror(v *view) (out []Condition) {
 func findFewVoters(v *view) []Condition {
 	var names []string
 	e := v.Electorate(v.Plan)
-	for _, row := range v.Facts.Groups {
-		if _, leader := v.Leader(row.Id); leader != nil {
-			if voters := v.Voters(row); len(root.Without(e.Best(row, voters), voters)) > 0 {
-				names = append(names, GroupName(row.Id))
-			}
+	for i, g := range v.Metadata.Groups {
+		if g.leader != nil && len(root.Without(e.Best(v.Facts.Groups[i], g.voters), g.voters)) > 0 {
+			names = append(names, g.Name)
 		}
 	}
 	if len(names) == 0 {

@@ -37,7 +37,7 @@ func (f *Facts) Reencoding() *Reencoding {
 	r.Done = r.Total - left
 	r.Pace = f.Pace(left, int64(f.Plan.Reencoding.Bytes)/int64(r.Total)*int64(left))
 	for _, d := range f.Disks {
-		if placement.AdminState(d.Admin) == placement.DiskIn && !f.live(placement.DiskID(d.Id)) {
+		if placement.AdminState(d.Admin) == placement.DiskIn && !f.live(d) {
 			r.Waits = slices.Insert(r.Waits, 0, fmt.Sprintf("no placement group starts until disk %d of %s returns or is marked out", d.Id, f.nodeName(d.Node)))
 		}
 	}

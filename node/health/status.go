@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	pb "github.com/cairn-storage/cairn/proto"
 )
 
 // Compute makes a status of facts. It is pure.
@@ -62,9 +64,9 @@ func timeOf(t time.Time) *time.Time {
 func timeOfMs(ms int64) *time.Time { return timeOf(time.UnixMilli(ms)) }
 
 func (f *Facts) nodeName(id uint32) string {
-	for _, n := range slices.Concat(f.Nodes, f.Removed) {
-		if n.Id == id {
-			return n.Name
+	for _, rows := range [][]*pb.NodeRow{f.Nodes, f.Removed} {
+		if i := slices.IndexFunc(rows, func(n *pb.NodeRow) bool { return n.Id == id }); i >= 0 {
+			return rows[i].Name
 		}
 	}
 	return fmt.Sprintf("node %d", id)

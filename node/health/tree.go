@@ -143,13 +143,7 @@ func (f *Facts) disk(row *pb.DiskRow) Disk {
 
 // live reports whether a disk gives what it holds: its node is up and it has not
 // failed.
-func (f *Facts) live(id placement.DiskID) bool {
-	for _, d := range f.Disks {
-		if placement.DiskID(d.Id) != id {
-			continue
-		}
-		b := f.Beats[id]
-		return f.up(placement.NodeID(d.Node)) && (b == nil && f.liveStale() || b != nil && counts(b.Health))
-	}
-	return false
+func (f *Facts) live(d *pb.DiskRow) bool {
+	b := f.Beats[placement.DiskID(d.Id)]
+	return f.up(placement.NodeID(d.Node)) && (b == nil && f.liveStale() || b != nil && counts(b.Health))
 }

@@ -47,8 +47,8 @@ func (f *Facts) metadata(loss Loss) Metadata {
 }
 
 func (f *Facts) group(row *pb.GroupRow, loss Loss) Group {
-	g := Group{ID: row.Id, Name: GroupName(row.Id), Replicas: []Replica{}, voters: f.Voters(row)}
 	leaderNode, leader := f.Leader(row.Id)
+	g := Group{ID: row.Id, Name: GroupName(row.Id), Replicas: []Replica{}, voters: f.votersUnder(leader, row), leader: leader}
 	if leader != nil {
 		g.Leader, g.Term = f.nodeName(leaderNode), leader.Term
 	}
@@ -98,6 +98,9 @@ func (f *Facts) twoZones() bool {
 	zones := map[string]bool{}
 	for _, n := range f.Nodes {
 		zones[n.Zone] = true
+		if len(zones) > 2 {
+			break
+		}
 	}
 	return len(zones) == 2
 }

@@ -42,7 +42,7 @@ func (f *Facts) debtWaits() (waits []string) {
 	for _, d := range f.Disks {
 		switch {
 		case owed[d.Id] == 0:
-		case !f.live(placement.DiskID(d.Id)):
+		case !f.live(d):
 			away = append(away, f.diskName(d))
 		case f.ReportOf(d.Node).GetPace().GetBacksOff():
 			held = append(held, f.diskName(d))
@@ -61,7 +61,7 @@ func (f *Facts) repairWaits(r Repairs) []string {
 	waits := append([]string{}, f.FillWaits()...)
 	var away []string
 	for _, d := range f.Disks {
-		if id := placement.DiskID(d.Id); placement.AdminState(d.Admin).Counted() && !f.live(id) && f.Slots(id) > 0 {
+		if placement.AdminState(d.Admin).Counted() && !f.live(d) && f.hasSlots(placement.DiskID(d.Id)) {
 			away = append(away, f.diskName(d))
 		}
 	}
@@ -72,6 +72,11 @@ func (f *Facts) repairWaits(r Repairs) []string {
 		waits = append(waits, "for healthy disks that hold no shard of the same placement groups; if this persists, add or replace disks")
 	}
 	return waits
+}
+
+// hasSlots reports whether any placement group names a disk.
+func (f *Facts) hasSlots(d placement.DiskID) bool {
+	return slices.ContainsFunc(f.PGs, func(pg placement.PG) bool { return pg.Has(d) })
 }
 
 // deleteWaits says why dead blobs still take space.

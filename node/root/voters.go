@@ -44,16 +44,21 @@ func (e *Electorate) Count(groups ...*pb.GroupRow) {
 // good sets it keeps the members that the group has. It counts the votes that it adds.
 func (e *Electorate) Best(row *pb.GroupRow, voters []uint32) (best []uint32) {
 	e.Count()
-	zone := e.leadingZone(MemberIDs(row))
-	if e.root != nil && row.Id != e.root.Id {
-		members := MemberIDs(e.root)
-		zone = e.leadingZone(e.choose(members, members, e.leadingZone(members)))
-	}
-	best = e.choose(MemberIDs(row), voters, zone)
+	best = e.choose(MemberIDs(row), voters, func() string { return e.majorityZone(row) })
 	for _, node := range Without(best, MemberIDs(row)) {
 		e.votes[node]++
 	}
 	return best
+}
+
+// majorityZone returns the zone for the majority of a group's voters, if they are in two zones.
+func (e *Electorate) majorityZone(row *pb.GroupRow) string {
+	members := MemberIDs(row)
+	if e.root != nil && row.Id != e.root.Id {
+		ofRoot := MemberIDs(e.root)
+		members = e.choose(ofRoot, ofRoot, func() string { return e.leadingZone(ofRoot) })
+	}
+	return e.leadingZone(members)
 }
 
 // leadingZone returns the zone with most of the voters. Of equals it is the one with most nodes,
@@ -75,8 +80,9 @@ func (e *Electorate) leadingZone(voters []uint32) string {
 }
 
 // choose is [Electorate.Best] for a group whose row has the listed nodes. It counts no votes.
-func (e *Electorate) choose(listed, voters []uint32, majorityZone string) (best []uint32) {
-	var usable, gone []placement.Candidate
+func (e *Electorate) choose(listed, voters []uint32, majorityZone func() string) (best []uint32) {
+	usable := make([]placement.Candidate, 0, len(e.Nodes))
+	var gone []placement.Candidate
 	members := 0
 	for _, n := range e.Nodes {
 		c := placement.Candidate{Node: placement.NodeID(n.Id), Zone: n.Zone, Rank: e.rank(n.Id, listed, voters)}
@@ -90,16 +96,42 @@ func (e *Electorate) choose(listed, voters []uint32, majorityZone string) (best 
 			usable = append(usable, c)
 		}
 	}
+	usable, zones := shortlist(usable)
+	zone := ""
+	if zones <= 2 {
+		zone = majorityZone()
+	}
 	count := placement.VoterCount(usable)
 	if count < 3 {
 		// A second copy of the log, or a third voter that may return, is worth more than an odd count.
 		usable = append(usable, gone[:min(len(gone), 3-len(usable))]...)
 		count = max(placement.VoterCount(usable), min(members+len(gone), len(usable)))
 	}
-	for _, id := range placement.ChooseVoters(usable, count, majorityZone) {
+	for _, id := range placement.ChooseVoters(usable, count, zone) {
 		best = append(best, uint32(id))
 	}
 	return best
+}
+
+// shortlist leaves out the candidates that have enough better ones in their zone to never be chosen.
+func shortlist(all []placement.Candidate) (kept []placement.Candidate, zones int) {
+	const mostVoters = 6 // see [placement.VoterCount]
+	order := func(a, b placement.Candidate) int {
+		return cmp.Or(cmp.Compare(a.Rank, b.Rank), cmp.Compare(a.Node, b.Node))
+	}
+	byZone := map[string][]placement.Candidate{}
+	for _, c := range all {
+		best := byZone[c.Zone]
+		if len(best) < mostVoters || order(c, best[mostVoters-1]) < 0 {
+			best = append(best, c)
+			slices.SortFunc(best, order)
+			byZone[c.Zone] = best[:min(len(best), mostVoters)]
+		}
+	}
+	for _, best := range byZone {
+		kept = append(kept, best...)
+	}
+	return kept, len(byZone)
 }
 
 func (e *Electorate) rank(node uint32, listed, voters []uint32) int {

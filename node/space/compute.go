@@ -2,7 +2,6 @@ package space
 
 import (
 	"math"
-	"math/bits"
 	"slices"
 
 	"github.com/cairn-storage/cairn/internal/capacity"
@@ -81,17 +80,20 @@ func withRooms(disks map[placement.DiskID]disk.Space, pick func(disk.Space) disk
 // enough working disks.
 func (c Cluster) writable(policy placement.Policy, disks map[placement.DiskID]disk.Space) (_ uint64, known bool) {
 	var payload float64
-	s := newFilling(disks, policy.K)
 	var open []*placement.PG
 	for _, pg := range c.PGs {
 		if pg.Policy == policy.ID && pg.State == placement.StateOpen && pg.Target == nil {
 			open = append(open, pg)
 		}
 	}
+	s := newFilling(disks, open, policy.K)
 	for _, takes := range writeOrder(policy, c.Topology) {
-		pgs := slices.DeleteFunc(slices.Clone(open), func(pg *placement.PG) bool { return !takes(pg, s.slots(pg, false)) })
-		known = known || len(pgs) > 0
-		payload += s.fill(pgs, open)
+		if known && !s.accepts() {
+			break
+		}
+		groups := slices.DeleteFunc(slices.Clone(s.groups), func(g group) bool { return !takes(g.PG, g.slots) })
+		known = known || len(groups) > 0
+		payload += s.fill(groups)
 	}
 	return uint64(payload), known
 }
@@ -174,100 +176,139 @@ func writeOrder(p placement.Policy, t *placement.Topology) []rule {
 
 // bucket is space that fills up: a disk, or a filesystem with several disks on it.
 type bucket struct {
-	room  float64 // bytes
-	slots int     // that are being written to
-	pgs   []int   // that have a slot in it
+	room   float64 // bytes
+	slots  int     // that are being written to
+	groups []int32 // that have a slot in it, as indexes into those being filled
 }
 
-func (b *bucket) full() bool { return b.room < 1 }
+// group is a placement group that is open for writes.
+type group struct {
+	*placement.PG
+	slots   uint16  // a bit for each slot whose disk works
+	buckets []int32 // of those slots, as indexes into filling.buckets
+}
 
 // filling simulates writers.
 type filling struct {
 	k       float64
-	buckets []*bucket
-	ofDisk  map[placement.DiskID][]*bucket
+	buckets []bucket
+	groups  []group
+	passed  int // no group before this one is normal and has room
 }
 
-func newFilling(disks map[placement.DiskID]disk.Space, k uint8) *filling {
-	s := &filling{k: float64(k), ofDisk: map[placement.DiskID][]*bucket{}}
-	shared := map[uint64]*bucket{}
-	for id, d := range disks {
-		own := &bucket{room: float64(d.Room)}
-		s.buckets, s.ofDisk[id] = append(s.buckets, own), []*bucket{own}
-		if d.Filesystem == 0 {
-			continue
+func newFilling(disks map[placement.DiskID]disk.Space, pgs []*placement.PG, k uint8) *filling {
+	s := &filling{k: float64(k), groups: make([]group, len(pgs))}
+	ofDisk := s.addBuckets(disks)
+	for i, pg := range pgs {
+		g := group{PG: pg, buckets: make([]int32, 0, len(pg.Holders))}
+		for slot, d := range pg.Holders {
+			for _, b := range ofDisk[d] {
+				g.slots |= 1 << slot
+				g.buckets = append(g.buckets, b)
+			}
 		}
-		fs := shared[d.Filesystem]
-		if fs == nil {
-			fs = &bucket{room: math.Inf(1)}
-			s.buckets, shared[d.Filesystem] = append(s.buckets, fs), fs
-		}
-		fs.room = min(fs.room, float64(d.FilesystemRoom))
-		s.ofDisk[id] = append(s.ofDisk[id], fs)
+		s.groups[i] = g
 	}
 	return s
 }
 
-// slots has a bit for each slot of a group whose disk works and, if withRoom is set, has room.
-func (s *filling) slots(pg *placement.PG, withRoom bool) (mask uint16) {
-	for i, d := range pg.Holders {
-		buckets := s.ofDisk[d]
-		if len(buckets) > 0 && (!withRoom || !buckets[0].full() && !buckets[len(buckets)-1].full()) {
-			mask |= 1 << i
+// addBuckets returns the buckets that each disk fills.
+func (s *filling) addBuckets(disks map[placement.DiskID]disk.Space) map[placement.DiskID][]int32 {
+	ofDisk := map[placement.DiskID][]int32{}
+	add := func(room uint64, ids ...placement.DiskID) {
+		for _, id := range ids {
+			ofDisk[id] = append(ofDisk[id], int32(len(s.buckets)))
+		}
+		s.buckets = append(s.buckets, bucket{room: float64(room)})
+	}
+	byFilesystem := map[uint64][]placement.DiskID{}
+	for id, d := range disks {
+		byFilesystem[d.Filesystem] = append(byFilesystem[d.Filesystem], id)
+	}
+	for filesystem, ids := range byFilesystem {
+		if d := disks[ids[0]]; filesystem != 0 && len(ids) == 1 {
+			add(min(d.Room, d.FilesystemRoom), ids[0])
+			continue
+		}
+		shared := uint64(math.MaxUint64)
+		for _, id := range ids {
+			add(disks[id].Room, id)
+			shared = min(shared, disks[id].FilesystemRoom)
+		}
+		if filesystem != 0 {
+			add(shared, ids...)
 		}
 	}
-	return mask
+	return ofDisk
 }
 
-// hasRoom reports whether all working disks of a group have room.
-func (s *filling) hasRoom(pg *placement.PG) bool { return s.slots(pg, true) == s.slots(pg, false) }
+// full reports whether some working disk of a group has no room.
+func (s *filling) full(g group) bool {
+	return slices.ContainsFunc(g.buckets, func(b int32) bool { return s.buckets[b].room < 1 })
+}
 
-// fill writes evenly to each of pgs until one of its disks is full, and returns the payload. Like
-// writers, it stops when no normal group among all has room.
-func (s *filling) fill(pgs, all []*placement.PG) (payload float64) {
-	normalWithRoom := func(pg *placement.PG) bool { return pg.Class == placement.PGNormal && s.hasRoom(pg) }
-	writing := make([]uint16, len(pgs)) // the slots being written to
-	open := 0
-	update := func(i int) {
-		now := s.slots(pgs[i], true)
-		if !s.hasRoom(pgs[i]) {
-			now = 0
+// accepts reports whether some normal group has room. Writers stop when none has.
+func (s *filling) accepts() bool {
+	for _, g := range s.groups[s.passed:] {
+		if g.Class == placement.PGNormal && !s.full(g) {
+			return true
 		}
-		open += min(int(now), 1) - min(int(writing[i]), 1)
-		for changed := now ^ writing[i]; changed != 0; changed &= changed - 1 {
-			slot := bits.TrailingZeros16(changed)
-			for _, b := range s.ofDisk[pgs[i].Holders[slot]] {
-				b.slots += int(now>>slot&1) - int(writing[i]>>slot&1)
-			}
-		}
-		writing[i] = now
+		s.passed++
 	}
-	for _, b := range s.buckets {
-		b.pgs = b.pgs[:0]
-	}
-	for i, pg := range pgs {
-		for _, d := range pg.Holders {
-			for _, b := range s.ofDisk[d] {
-				b.pgs = append(b.pgs, i)
-			}
+	return false
+}
+
+// fill writes evenly to each of groups until one of its disks is full, and returns the payload. It
+// overwrites groups.
+func (s *filling) fill(groups []group) (payload float64) {
+	groups = slices.DeleteFunc(groups, s.full)
+	for _, g := range groups {
+		for _, b := range g.buckets {
+			s.buckets[b].slots++
 		}
-		update(i)
 	}
-	for open > 0 && slices.ContainsFunc(all, normalWithRoom) {
-		step, first := math.Inf(1), (*bucket)(nil) // bytes per slot until the first bucket is full
-		for _, b := range s.buckets {
-			if b.slots > 0 && b.room/float64(b.slots) < step {
-				step, first = b.room/float64(b.slots), b
-			}
+	var active []*bucket
+	for i := range s.buckets {
+		b := &s.buckets[i]
+		b.groups = make([]int32, 0, b.slots)
+		active = append(active, b)
+	}
+	for i, g := range groups {
+		for _, b := range g.buckets {
+			s.buckets[b].groups = append(s.buckets[b].groups, int32(i))
 		}
+	}
+	closed := make([]bool, len(groups))
+	for open := len(groups); open > 0 && s.accepts(); {
+		active = slices.DeleteFunc(active, func(b *bucket) bool { return b.slots == 0 })
+		first, step := fillFirst(active)
 		payload += step * s.k * float64(open)
-		for _, b := range s.buckets {
-			b.room = max(b.room-step*float64(b.slots), 0)
-		}
-		first.room = 0
-		for _, i := range first.pgs {
-			update(i)
+		for _, i := range first.groups {
+			if closed[i] {
+				continue
+			}
+			closed[i] = true
+			open--
+			for _, b := range groups[i].buckets {
+				s.buckets[b].slots--
+			}
 		}
 	}
 	return payload
+}
+
+// fillFirst writes to the slots of all buckets until the first one is full. step is in bytes per slot.
+func fillFirst(buckets []*bucket) (first *bucket, step float64) {
+	step = math.Inf(1)
+	for _, b := range buckets {
+		if left := b.room / float64(b.slots); left < step {
+			step = left
+			first = b
+		}
+	}
+	for _, b := range buckets {
+		b.room = max(b.room-step*float64(b.slots), 0)
+	}
+	first.room = 0
+	return first, step
 }
