@@ -70,6 +70,9 @@ func (b *bridge) Statx(cancel <-chan struct{}, in *fuse.StatxIn, out *fuse.Statx
 
 // SetAttr is chmod, chown, truncate and utimens.
 func (b *bridge) SetAttr(cancel <-chan struct{}, in *fuse.SetAttrIn, out *fuse.AttrOut) fuse.Status {
+	if s := b.pages.shrinking(in.Pid); s != nil {
+		return b.answerShrink(cancel, &in.InHeader, s, out)
+	}
 	x := &machine.SetAttr{
 		Caller: b.caller(&in.InHeader), Ino: b.inode(in.NodeId), Set: settings(in.Valid),
 		Mode: uint16(in.Mode & machine.ModeAll), UID: in.Uid, GID: in.Gid,

@@ -236,6 +236,18 @@ func (c *connection) done(m *message) (again bool) {
 	return true
 }
 
+// serves reports whether a matching request has been read and is not answered.
+func (c *connection) serves(matches func(*fuse.InHeader) bool) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, m := range c.asked {
+		if matches(m.header()) {
+			return true
+		}
+	}
+	return false
+}
+
 // write sends an answer or a notice.
 func (c *connection) write(b []byte) error {
 	var err error

@@ -57,7 +57,7 @@ func (b *bridge) Write(cancel <-chan struct{}, in *fuse.WriteIn, p []byte) (uint
 	size := len(p)
 	mapped := in.WriteFlags&fuse.WRITE_CACHE != 0
 	if mapped {
-		p = b.pages.belowCut(h.ino, in.Offset, p)
+		p = b.withinFile(interrupt(cancel), h.ino, in.Offset, p)
 	}
 	status := b.do(&in.InHeader, cancel, func(ctx context.Context) (err error) {
 		if n, err = h.Write(ctx, p, off); n > 0 {

@@ -1,9 +1,15 @@
 package fusefs
 
 import (
+	"bytes"
 	"context"
+	"fmt"
+	"os"
+	"slices"
+	"time"
 
 	"github.com/hanwen/go-fuse/v2/fuse"
+	"golang.org/x/sys/unix"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/fileapi/mount"
@@ -38,21 +44,71 @@ func (b *bridge) writeMapped(h *fuse.InHeader, cancel <-chan struct{}, before fu
 	return status
 }
 
-// truncation is a smaller size that another host has given a file.
-type truncation struct {
-	size uint64
-	seen uint64 // pages.events when it was read
-}
-
-// belowCut returns the part of a mapping's changed pages that is still in the file. Dropping the pages
-// before a smaller size writes them, which must not extend the file again.
-func (p *pages) belowCut(n machine.Ino, off uint64, data []byte) []byte {
+// mayMap notes a thread whose open file allows a mapping to change it.
+func (p *pages) mayMap(n machine.Ino, thread uint32) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	f := p.fileLocked(n)
-	if f.cut == nil || f.written > f.cut.seen {
+	switch {
+	case slices.Contains(f.mappers, thread):
+	case len(f.mappers) == maxRecentThreads:
+		f.mappers = []uint32{0}
+	default:
+		f.mappers = append(f.mappers, thread)
+	}
+}
+
+// mayBeMapped reports whether a user of a file has mapped it, or one that could change it so cannot be inspected.
+func (p *pages) mayBeMapped(f *cachedFile) bool {
+	p.mu.Lock()
+	mappers := slices.Clone(f.mappers)
+	users := slices.Concat(mappers, f.readers, f.writers)
+	p.mu.Unlock()
+	slices.Sort(users)
+	id := fmt.Appendf(nil, " %02x:%02x %d ", unix.Major(p.device()), unix.Minor(p.device()), uint64(f.ino))
+	found := make(chan bool, 1)
+	go func() {
+		found <- slices.ContainsFunc(slices.Compact(users), func(thread uint32) bool {
+			table, _ := os.ReadFile(fmt.Sprintf("/proc/%d/maps", thread))
+			return bytes.Contains(table, id) || len(table) == 0 && slices.Contains(mappers, thread)
+		})
+	}()
+	select {
+	case mapped := <-found:
+		return mapped
+	case <-time.After(maxRunnableWait): // a page fault that waits for the caller can block the table
+		return true
+	}
+}
+
+// confirmedFor is how long one look at the size serves a series of changed pages.
+const confirmedFor = 100 * time.Millisecond
+
+// confirmedSize is a size that a file had at a time.
+type confirmedSize struct {
+	size uint64
+	at   time.Time
+}
+
+// withinFile returns the part of a mapping's changed pages that is still in the file. The rest would undo
+// another host's truncation. Only a size that is read after the write has arrived cuts anything off.
+func (b *bridge) withinFile(ctx context.Context, n machine.Ino, off uint64, data []byte) []byte {
+	p := &b.pages
+	p.mu.Lock()
+	f := p.fileLocked(n)
+	last := f.confirmed
+	p.mu.Unlock()
+	now := time.Now()
+	if p.shared == nil || off+uint64(len(data)) <= last.size && now.Sub(last.at) < confirmedFor {
 		return data
 	}
-	left := f.cut.size - min(off, f.cut.size)
+	a, err := b.fs.Attr(ctx, n)
+	if err != nil {
+		return data
+	}
+	p.mu.Lock()
+	f.confirmed = confirmedSize{a.Size, now}
+	p.mu.Unlock()
+	left := a.Size - min(off, a.Size)
 	return data[:min(left, uint64(len(data)))]
 }

@@ -19,6 +19,7 @@ const (
 	opRead        = 15
 	opWrite       = 16
 	opRelease     = 18
+	opFsync       = 20
 	opSetxattr    = 21
 	opGetxattr    = 22
 	opListxattr   = 23

@@ -17,6 +17,9 @@ import (
 func (b *bridge) opened(f mount.File, n machine.Ino, flags, thread uint32, out *fuse.OpenOut) {
 	out.Fh = b.open.add(&handle{File: f, ino: n, writable: flags&syscall.O_ACCMODE != syscall.O_RDONLY})
 	b.pages.opened(n)
+	if flags&syscall.O_ACCMODE == syscall.O_RDWR {
+		b.pages.mayMap(n, thread)
+	}
 	if flags&syscall.O_TRUNC != 0 {
 		b.pages.truncated(n, 0)
 	}

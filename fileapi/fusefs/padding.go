@@ -136,14 +136,12 @@ func (p *pages) filled(ino machine.Ino, in *fuse.ReadIn, n int, began ticket) re
 	}
 	var awaited *reply
 	for lowered := false; ; lowered = true {
-		if !p.awaitResizesLocked(f) {
-			return readRestart
-		}
+		p.awaitResizesLocked(f)
 		f.fills++
 		if !short {
 			return readAnswer
 		}
-		if f.placed > began.event && end < f.most {
+		if !f.stillEndsAt(end, began) && end < f.most {
 			return readAgain
 		}
 		raising := f.write != nil && f.write != awaited && f.write.end > end
@@ -165,20 +163,17 @@ func (p *pages) filled(ino machine.Ino, in *fuse.ReadIn, n int, began ticket) re
 }
 
 // awaitResizesLocked waits until no change of the size is on its way into the kernel. It releases p.mu
-// meanwhile. The result is false if a pause intervened.
-func (p *pages) awaitResizesLocked(f *cachedFile) bool {
+// meanwhile.
+func (p *pages) awaitResizesLocked(f *cachedFile) {
 	for {
 		i := slices.IndexFunc(f.resizes, func(k *kernelCall) bool { return !k.effective() })
 		if i < 0 {
-			return true
+			return
 		}
 		k := f.resizes[i]
 		p.mu.Unlock()
-		done := p.kernel.awaitEffect(k)
+		k.awaitEffect()
 		p.mu.Lock()
-		if !done {
-			return false
-		}
 	}
 }
 
@@ -195,12 +190,15 @@ func (p *pages) lowerForRead(f *cachedFile, in *fuse.ReadIn, end uint64, began t
 	defer unix.Close(fd)
 	f.lowering.Lock()
 	defer f.lowering.Unlock()
-	before := kernelSize(fd)
-	// An append does not outdate the read: it waits for the last page.
-	if !p.lower(f, fd, func() (uint64, bool) { return end, f.placed <= began.event }) {
-		return readRestart
+	l := &lowering{file: f, fd: fd, reading: true, size: func() (uint64, bool) { return end, f.stillEndsAt(end, began) }}
+	done := p.lower(l)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if l.rounded && f.truncated <= began.event {
+		p.raiseLocked(f, end)
+		p.awaitResizesLocked(f)
 	}
-	if before > end && kernelSize(fd) < end && !p.restoreLastPage(f, end, began) {
+	if !done {
 		return readRestart
 	}
 	return readAnswer
@@ -232,14 +230,17 @@ func (p *pages) awaitWrite(f *cachedFile, size uint64) bool {
 func (p *pages) grew(n machine.Ino, end uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.grewLocked(p.fileLocked(n), end)
+	p.grewLocked(p.fileLocked(n), end, false)
 }
 
-func (p *pages) grewLocked(f *cachedFile, end uint64) {
+func (p *pages) grewLocked(f *cachedFile, end uint64, appends bool) {
 	f.most = max(f.most, end)
 	f.extent = max(f.extent, end)
-	f.written = p.events.Add(1)
-	f.placed = f.written
+	if appends {
+		f.appended = p.events.Add(1)
+	} else {
+		f.ends.add(p.events.Add(1), end)
+	}
 }
 
 // unpad is called before a write of n bytes is answered, which raises the kernel's size to their end. It
@@ -251,11 +252,7 @@ func (p *pages) unpad(ino machine.Ino, in *fuse.WriteIn, n int, direct bool) {
 	end := in.Offset + uint64(n)
 	p.mu.Lock()
 	f := p.fileLocked(ino)
-	placed := f.placed
-	p.grewLocked(f, end)
-	if in.Flags&unix.O_APPEND != 0 {
-		f.placed = placed
-	}
+	p.grewLocked(f, end, in.Flags&unix.O_APPEND != 0)
 	f.write = p.newReply(&in.InHeader, end) // reads that end before it wait from here on
 	from, short := f.padded, slices.Clone(f.short)
 	// A page that was read since the last write may have replaced the one with the bytes, and another
@@ -282,6 +279,6 @@ func (p *pages) dropPadding(f *cachedFile, from uint64, short []*reply) {
 	}
 	k := newKernelCall()
 	go k.send(func() { p.kernel.dropPages(uint64(f.ino), int64(from)) })
-	p.kernel.awaitEffect(k)
+	k.awaitEffect()
 	p.letUsersRun(f)
 }

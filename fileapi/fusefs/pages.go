@@ -51,7 +51,7 @@ type cachedFile struct {
 	updated    uint64        // pages.events when data and size were set
 	truncated  uint64        // and when this host last truncated the file
 	refreshing chan struct{} // closed when the pages are dropped; nil: none are being dropped
-	cut        *truncation   // that is being passed on to the kernel
+	confirmed  confirmedSize // for the writes of mappings
 	bypassed   bool          // an open file has written past the page cache
 
 	// See wrote.
@@ -63,13 +63,14 @@ type cachedFile struct {
 	admitted         []*reply // to the latest GETATTRs
 	unused           bool     // nothing has used the page cache since excludeReaders
 	writable         bool     // an open file may write through the page cache
+	mappers          []uint32 // threads that opened it with O_RDWR; 0: unknown ones
 
 	most     uint64        // the kernel's size is no larger
 	shrunk   bool          // it may have been lowered since the pages were dropped
 	lowering sync.Mutex    // held by a read that lowers it
 	resizes  []*kernelCall // the server's own changes of it
-	written  uint64        // pages.events when this host last wrote or truncated
-	placed   uint64        // the same without appends
+	appended uint64        // pages.events when this host last appended
+	ends     writeEnds     // of its other writes and its truncations
 	write    *reply        // to the last write
 
 	padded   uint64   // cached pages have no padding before this offset
@@ -144,9 +145,7 @@ func (p *pages) lowers(a *machine.Attr) bool {
 func (p *pages) refresh(f *cachedFile, a *machine.Attr, began ticket) bool {
 	p.mu.Lock()
 	smaller, maybeSmaller := a.Size < f.size, a.Size < f.most
-	if a.Size < f.extent && f.known && a.Data > f.data && !p.shared.OnlyWrittenHere(a.Ino, f.data, a.Data) {
-		f.cut = &truncation{size: a.Size, seen: began.event}
-	}
+	f.confirmed = confirmedSize{}
 	resized := a.Size != f.size || a.Size != f.most || f.shrunk
 	p.mu.Unlock()
 	fd := -1
@@ -164,9 +163,9 @@ func (p *pages) refresh(f *cachedFile, a *machine.Attr, began ticket) bool {
 	defer p.mu.Unlock()
 	if done && f.truncated <= began.event {
 		p.setLocked(f, a, began)
-		f.known = !maybeSmaller || f.written <= began.event // a write keeps the size from being lowered
+		size, valid := f.sizeSince(a.Size, began)
+		f.known = !maybeSmaller || valid && size == a.Size // a write beyond it keeps the size from being lowered
 	}
-	f.cut = nil
 	close(f.refreshing)
 	f.refreshing = nil
 	return done
@@ -221,8 +220,8 @@ func (p *pages) empty(f *cachedFile, resized bool) bool {
 // resize gives the kernel a size after the pages were dropped. Reads since then may have found a later
 // state of the file, so it neither cuts their bytes off nor uncovers their padding. fd is for lower, or -1.
 func (p *pages) resize(f *cachedFile, fd int, size uint64, began ticket) bool {
-	wanted := func() (uint64, bool) { return max(size, f.furthest), f.written <= began.event }
-	if fd >= 0 && !p.lower(f, fd, wanted) {
+	wanted := func() (uint64, bool) { return f.sizeSince(max(size, f.furthest), began) }
+	if fd >= 0 && !p.lower(&lowering{file: f, fd: fd, size: wanted}) {
 		return false
 	}
 	p.mu.Lock()
@@ -232,13 +231,9 @@ func (p *pages) resize(f *cachedFile, fd int, size uint64, began ticket) bool {
 		p.kernel.dropAttributes(uint64(f.ino)) // as extend does: a reply in flight must not raise the size
 		return true
 	}
-	k := newKernelCall()
-	f.most = max(f.most, to)
-	f.addResizeLocked(k)
+	k := p.raiseLocked(f, to)
 	p.mu.Unlock()
-	return p.kernel.unlessPaused(func() {
-		k.send(func() { p.kernel.extend(uint64(f.ino), to) })
-	})
+	return p.kernel.unlessPaused(func() { <-k.done })
 }
 
 // claim waits until no other request drops the file's pages. It returns the file if the caller is to
@@ -249,8 +244,9 @@ func (p *pages) claim(a *machine.Attr, began ticket, force bool) *cachedFile {
 	f := p.fileLocked(a.Ino)
 	p.awaitRefreshLocked(f)
 	f.unused = false
+	size, valid := f.sizeSince(a.Size, began)
 	// The size includes a write until its commit has returned, so a truncation can show in the version first.
-	force = force || a.Size < f.extent && max(f.written, f.updated) <= began.event
+	force = force || valid && size < f.extent && f.updated <= began.event
 	switch {
 	case f.truncated > began.event, f.updated > began.event && a.Data < f.data: // the kernel has newer attributes
 	case f.opens == 0:
@@ -277,8 +273,9 @@ func (p *pages) claim(a *machine.Attr, began ticket, force bool) *cachedFile {
 }
 
 func (p *pages) setLocked(f *cachedFile, a *machine.Attr, began ticket) {
-	if f.written <= began.event || a.Size > f.extent {
-		f.extent = a.Size
+	size, valid := f.sizeSince(a.Size, began)
+	if valid || size > f.extent {
+		f.extent = size
 	}
 	f.known, f.data, f.size = true, a.Data, a.Size
 	f.updated = p.events.Add(1)
@@ -296,8 +293,8 @@ func (p *pages) truncated(n machine.Ino, size uint64) {
 	if size > 0 {
 		f.padLocked(size)
 	}
-	p.grewLocked(f, size)
-	f.truncated = f.written
+	p.grewLocked(f, size, false)
+	f.truncated = p.events.Add(1)
 	p.awaitResizesLocked(f)
 }
 
@@ -348,6 +345,7 @@ func (p *pages) opened(n machine.Ino) {
 	if f.updated == 0 { // the kernel has it from another process
 		f.padLocked(0)
 		f.writable = true
+		f.mappers = []uint32{0}
 	}
 	f.opens++
 }
@@ -362,6 +360,7 @@ func (p *pages) closed(n machine.Ino) {
 		f.readers, f.writers = nil, nil
 		f.link, f.write, f.short = "", nil, nil
 		f.writable = false
+		f.mappers = nil
 	}
 }
 

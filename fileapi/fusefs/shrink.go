@@ -2,185 +2,185 @@ package fusefs
 
 import (
 	"context"
-	"encoding/binary"
-	"fmt"
 	"os"
-	"runtime"
 	"slices"
 	"time"
+	"unsafe"
 
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
-
-	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
 // No notice lowers the size that the kernel has for a file. A short read does, but only if nothing has
-// touched the attributes since it was sent. Attributes do, but nobody may be asking for them. So the
-// server asks itself: it borrows a reader's descriptor from /proc, calls statx(2) on it, and answers
-// that request with the size. Without a request, the same call tells which size the kernel has.
+// touched the attributes since it was sent. So the server makes a system call on a borrowed descriptor,
+// and answers its own request with the size.
 //
-// A size inside a page makes the kernel clear the rest of that page, even under a write that the server has
-// yet to read, whose zeros would be stored. So the size of a file with writers is lowered to the start of its
-// last page, and then raised.
+// The kernel then clears the rest of the last page, even under a write(2) that the server has yet to read,
+// whose zeros would be stored. So the call is a chown(2) that changes nothing: it holds the inode's lock,
+// as each write does, and the kernel never discards its answer. If the lock's holder waits for the
+// server, the call is a statx(2), which takes no lock.
 
-// maxShrinks is how often the server asks, with pauses that double. The kernel ignores the answer while
-// this host extends or truncates the file, and that call may be waiting for the caller's page.
-const maxShrinks = 10
+const (
+	// maxShrinks is how often the server asks, with pauses that double. The kernel discards the answer to a
+	// statx if this host writes or truncates the file meanwhile.
+	maxShrinks = 10
+	// stuckPolls is how often in a row the holder of the inode's lock must be found idle to count as waiting.
+	stuckPolls = 8
+	stuckStep  = time.Millisecond
+	// maxInodeWait bounds the wait for the lock while the file has other requests.
+	maxInodeWait = 2 * time.Second
+)
 
-// shrink is one statx(2) that is to lower a size.
-type shrink struct {
-	*kernelCall
+// lowering is a smaller size that the kernel is to get.
+type lowering struct {
 	file *cachedFile
 	fd   int
-	size wantedSize
+	// size returns false if a write of this host has outdated it. It is called under pages.mu.
+	size    func() (size uint64, valid bool)
+	reading bool // the caller is a read, and has the last page locked
+	rounded bool // the kernel got the start of that page instead; under pages.mu
 }
 
-// wantedSize returns the size to lower to, and false if a write of this host has outdated it. It is called
-// under pages.mu.
-type wantedSize func() (size uint64, valid bool)
-
-// kernelSize returns the size that the kernel has for an open file.
-func kernelSize(fd int) uint64 {
-	var s unix.Statx_t
-	_ = unix.Statx(fd, "", unix.AT_EMPTY_PATH|unix.AT_STATX_DONT_SYNC, unix.STATX_SIZE, &s) // it asks nobody
-	return s.Size
+// shrink is one system call for a [lowering].
+type shrink struct {
+	*kernelCall
+	*lowering
+	locking   bool // it is the chown
+	abandoned bool // under pages.mu
 }
 
-// borrow returns an O_PATH descriptor of a file, or -1. It looks among those of the file's users first,
-// which needs no privilege and no request.
-func (p *pages) borrow(f *cachedFile) int {
-	p.mu.Lock()
-	last, users := f.link, slices.Concat(f.writers, f.readers)
-	p.mu.Unlock()
-	if fd := p.openLink(last, f.ino); fd >= 0 {
-		return fd
-	}
-	for _, thread := range slices.Backward(users) {
-		dir := fmt.Sprintf("/proc/%d/fd/", thread)
-		entries, _ := os.ReadDir(dir)
-		for _, e := range entries {
-			if fd := p.openLink(dir+e.Name(), f.ino); fd >= 0 {
-				p.mu.Lock()
-				f.link = dir + e.Name()
-				p.mu.Unlock()
-				return fd
-			}
-		}
-	}
-	opened := make(chan int, 1)
-	if p.kernel.unlessPaused(func() { opened <- p.openByHandle(f.ino) }) {
-		return <-opened
-	}
-	go func() { _ = unix.Close(<-opened) }()
-	return -1
-}
-
-// openByHandle is for users in another PID namespace. It returns -1 without CAP_DAC_READ_SEARCH.
-func (p *pages) openByHandle(n machine.Ino) int {
-	if dev, ok := deviceOf(p.dir); !ok || dev != p.device() || os.Geteuid() != 0 {
-		return -1
-	}
-	root, err := unix.Open(p.dir, unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
-	if err != nil {
-		return -1
-	}
-	defer unix.Close(root)
-	runtime.LockOSThread()
-	defer runtime.UnlockOSThread()
-	thread := uint32(unix.Gettid())
-	p.openers.Store(thread, true)
-	defer p.openers.Delete(thread)
-	id := make([]byte, handleSize)
-	binary.NativeEndian.PutUint32(id, uint32(n>>32))
-	binary.NativeEndian.PutUint32(id[4:], uint32(n))
-	fd, err := unix.OpenByHandleAt(root, unix.NewFileHandle(handleType, id), unix.O_PATH|unix.O_CLOEXEC)
-	if err != nil {
-		return -1
-	}
-	return fd
-}
-
-// openLink opens a link in /proc if it leads to the file, and returns -1 otherwise.
-func (p *pages) openLink(link string, n machine.Ino) int {
-	matches := func(dir int, path string) bool {
-		var s unix.Statx_t
-		err := unix.Statx(dir, path, unix.AT_EMPTY_PATH|unix.AT_STATX_DONT_SYNC|unix.AT_NO_AUTOMOUNT, unix.STATX_INO, &s)
-		return err == nil && s.Ino == uint64(n) && unix.Mkdev(s.Dev_major, s.Dev_minor) == p.device()
-	}
-	if link == "" || !matches(unix.AT_FDCWD, link) {
-		return -1
-	}
-	fd, err := unix.Open(link, unix.O_PATH|unix.O_CLOEXEC, 0)
-	if err != nil {
-		return -1
-	}
-	if !matches(fd, "") { // the reader has reused the number
-		_ = unix.Close(fd)
-		return -1
-	}
-	return fd
-}
-
-// lower makes the kernel's size of a file no larger than size. The result is false if a pause intervened.
-func (p *pages) lower(f *cachedFile, fd int, size wantedSize) bool {
-	for try := range maxShrinks {
-		p.mu.Lock()
-		want, _ := size()
-		written := f.written
-		p.mu.Unlock()
-		settled := p.awaitWrite(f, want)
-		has := kernelSize(fd)
-		p.mu.Lock()
-		want, valid := size()
-		if settled && f.written == written && has <= want {
-			f.most = min(f.most, want)
-		}
-		p.mu.Unlock()
-		if !valid || has <= want {
-			break
-		}
+// lower makes the kernel's size of a file no larger than wanted. The result is false if a pause intervened.
+func (p *pages) lower(l *lowering) bool {
+	for try := 0; try < maxShrinks && p.tooLarge(l); try++ {
 		if try > 0 {
 			time.Sleep(pollStep << try)
 		}
-		own, err := unix.FcntlInt(uintptr(fd), unix.F_DUPFD_CLOEXEC, 0)
-		if err != nil {
+		p.mu.Lock()
+		locking := l.file.writable || try > 0
+		p.mu.Unlock()
+		if locking && p.ask(l, true) {
 			continue
 		}
-		s := &shrink{kernelCall: newKernelCall(), file: f, fd: own, size: size}
 		p.mu.Lock()
-		f.addResizeLocked(s.kernelCall)
+		size, _ := l.size()
+		discards := l.besideWritesLocked(size) < size
 		p.mu.Unlock()
-		go s.run(func() { p.ask(s) })
-		if !p.kernel.awaitEffect(s.kernelCall) {
+		if discards && p.mayBeMapped(l.file) { // padding in a read does less harm than a lost change
+			return !p.kernel.isPaused()
+		}
+		if !p.ask(l, false) && p.kernel.isPaused() {
 			return false
 		}
 	}
 	return true
 }
 
-// restoreLastPage raises a size that lower has rounded down, for a read that has that page locked. The result
-// is false if a pause intervened.
-func (p *pages) restoreLastPage(f *cachedFile, size uint64, began ticket) bool {
+// tooLarge reports whether the kernel's size has yet to be lowered.
+func (p *pages) tooLarge(l *lowering) bool {
+	f := l.file
 	p.mu.Lock()
-	if f.truncated > began.event {
-		p.mu.Unlock()
-		return true
+	want, _ := l.size()
+	appended := f.appended
+	p.mu.Unlock()
+	settled := p.awaitWrite(f, want)
+	has := kernelSize(l.fd)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	want, valid := l.size()
+	if valid && settled && f.appended == appended && has <= want {
+		f.most = min(f.most, want)
 	}
+	return valid && has > want
+}
+
+// besideWritesLocked returns the size that can be set without the inode's lock. The lock's holder may
+// be a write that waits for a read's page, and gets it just before the kernel clears it. At the start of that
+// page the kernel clears nothing, but it discards the page, with the changes of a mapping.
+func (l *lowering) besideWritesLocked(size uint64) uint64 {
+	if l.reading && l.file.writable {
+		return size - size%uint64(os.Getpagesize())
+	}
+	return size
+}
+
+// ask makes one call. It reports whether that was answered with a size, and then waits for the effect.
+func (p *pages) ask(l *lowering, locking bool) bool {
+	if p.kernel.isPaused() {
+		return false
+	}
+	fd, err := unix.FcntlInt(uintptr(l.fd), unix.F_DUPFD_CLOEXEC, 0)
+	if err != nil {
+		return false
+	}
+	s := &shrink{kernelCall: newKernelCall(), lowering: l, locking: locking}
+	go s.run(func() {
+		defer unix.Close(fd)
+		p.shrinks.Store(s.thread.Load(), s)
+		defer p.shrinks.Delete(s.thread.Load())
+		// lower checks the effect.
+		if locking {
+			_ = unix.Fchownat(fd, "", -1, -1, unix.AT_EMPTY_PATH)
+		} else {
+			_ = unix.Statx(fd, "", unix.AT_EMPTY_PATH|unix.AT_STATX_FORCE_SYNC, unix.STATX_SIZE, new(unix.Statx_t))
+		}
+	})
+	p.awaitAnswer(s)
+	p.mu.Lock()
+	s.abandoned = true
+	p.mu.Unlock()
+	if !s.entered.Load() {
+		return false
+	}
+	s.awaitEffect()
+	return true
+}
+
+// awaitAnswer returns when a call is answered, a pause begins, or the holder of the inode's lock seems to
+// wait for the caller.
+func (p *pages) awaitAnswer(s *shrink) {
+	began := time.Now()
+	for idle := 0; idle < stuckPolls && !s.entered.Load() && !p.kernel.isPaused(); {
+		select {
+		case <-s.done:
+			return
+		case <-time.After(stuckStep):
+		}
+		waits := s.locking && s.thread.Load() != 0 && s.mayBeBlocked()
+		if !waits || time.Since(began) < maxInodeWait && p.kernel.serves(s.mayFreeInode) {
+			idle = 0
+			continue
+		}
+		idle++
+		if idle == stuckPolls/2 {
+			p.mu.Lock()
+			writers := slices.Clone(s.file.writers)
+			p.mu.Unlock()
+			letRun(writers...)
+		}
+	}
+}
+
+// mayFreeInode reports whether the holder of the inode's lock may wait for a request that ends by itself.
+func (l *lowering) mayFreeInode(h *fuse.InHeader) bool {
+	if h.NodeId != uint64(l.file.ino) {
+		return false
+	}
+	switch h.Opcode {
+	case opRead:
+		return !l.reading
+	case opWrite: // one that bypasses the page cache waits in excludeReaders, and that of a mapping has no lock
+		return (*fuse.WriteIn)(unsafe.Pointer(h)).WriteFlags&(fuse.WRITE_LOCKOWNER|fuse.WRITE_CACHE) == 0
+	}
+	return h.Opcode == opFsync
+}
+
+// raiseLocked raises the kernel's size of a file, and returns the call that does so.
+func (p *pages) raiseLocked(f *cachedFile, size uint64) *kernelCall {
 	k := newKernelCall()
 	f.most = max(f.most, size)
 	f.addResizeLocked(k)
-	p.mu.Unlock()
 	go k.send(func() { p.kernel.extend(uint64(f.ino), size) })
-	return p.kernel.awaitEffect(k)
-}
-
-func (p *pages) ask(s *shrink) {
-	defer unix.Close(s.fd)
-	p.shrinks.Store(s.thread.Load(), s)
-	defer p.shrinks.Delete(s.thread.Load())
-	// The caller of lower checks the effect.
-	_ = unix.Statx(s.fd, "", unix.AT_EMPTY_PATH|unix.AT_STATX_FORCE_SYNC, unix.STATX_SIZE, new(unix.Statx_t))
+	return k
 }
 
 // shrinking returns the call that a thread makes for lower, or nil.
@@ -190,8 +190,7 @@ func (p *pages) shrinking(thread uint32) *shrink {
 	return s
 }
 
-// answerShrink answers the server's own request for attributes. It never raises the size: if that
-// changes after it is read here, the kernel discards the answer.
+// answerShrink answers the server's own request for attributes. It never raises the size.
 func (b *bridge) answerShrink(cancel <-chan struct{}, in *fuse.InHeader, s *shrink, out *fuse.AttrOut) fuse.Status {
 	status := b.do(in, cancel, func(ctx context.Context) error {
 		a, err := b.fs.Attr(ctx, s.file.ino)
@@ -203,19 +202,22 @@ func (b *bridge) answerShrink(cancel <-chan struct{}, in *fuse.InHeader, s *shri
 	if !status.Ok() {
 		return status
 	}
-	has, f := kernelSize(s.fd), s.file
+	f := s.file
 	b.pages.mu.Lock()
 	defer b.pages.mu.Unlock()
+	b.pages.awaitResizesLocked(f)
 	size, valid := s.size()
-	if !valid || has <= size {
+	if s.abandoned || !valid || kernelSize(s.fd) <= size {
 		return fuse.EAGAIN
 	}
 	out.Size = size
-	if f.writable {
-		out.Size -= size % uint64(os.Getpagesize())
+	if !s.locking {
+		out.Size = s.besideWritesLocked(size)
 	}
+	s.rounded = s.rounded || out.Size < size
 	f.padLocked(out.Size)
 	f.shrunk = true
+	f.addResizeLocked(s.kernelCall)
 	s.entered.Store(true)
 	return fuse.OK
 }

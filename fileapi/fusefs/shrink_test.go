@@ -88,6 +88,7 @@ func TestChangedMappingDoesNotUndoATruncation(t *testing.T) {
 	for name, notice := range map[string]func(fd int) error{
 		"fstat": func(fd int) error { return unix.Fstat(fd, new(unix.Stat_t)) },
 		"flock": func(fd int) error { return unix.Flock(fd, unix.LOCK_EX) },
+		"fsync": unix.Fsync,
 	} {
 		size := 5 * os.Getpagesize()
 		here, there := sharedFile(t)

@@ -147,9 +147,6 @@ func listedThread() uint32 {
 
 // mayBeBlocked is also true for a thread that cannot be observed.
 func (k *kernelCall) mayBeBlocked() bool {
-	if !k.entered.Load() {
-		return false
-	}
 	state := threadState(k.listed.Load())
 	return state == stateBlocked || state == 0
 }
@@ -174,19 +171,16 @@ func (k *kernelCall) returned() bool {
 // effective reports whether the call was seen to return or to block.
 func (k *kernelCall) effective() bool { return k.returned() || k.blocked.Load() }
 
-// awaitEffect waits until a call returns or blocks. The result is false if a pause intervened.
-func (c *connection) awaitEffect(k *kernelCall) bool {
+// awaitEffect waits until a call that needs no further reply returns or blocks.
+func (k *kernelCall) awaitEffect() {
 	unblocked := time.Now()
 	for wait := pollStep; !k.effective(); wait = min(2*wait, drainStep) {
 		select {
 		case <-k.done:
-			return true
+			return
 		case <-time.After(wait):
 		}
-		if c.isPaused() {
-			return false
-		}
-		if !k.mayBeBlocked() {
+		if !k.entered.Load() || !k.mayBeBlocked() {
 			unblocked = time.Now()
 			continue
 		}
@@ -196,5 +190,4 @@ func (c *connection) awaitEffect(k *kernelCall) bool {
 			k.blocked.Store(true)
 		}
 	}
-	return true
 }

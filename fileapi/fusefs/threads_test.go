@@ -25,6 +25,7 @@ func TestKernelCallGetsNoSignals(t *testing.T) {
 func TestCallThatCannotBeObservedIsNotAwaitedForEver(t *testing.T) {
 	k := newKernelCall()
 	k.entered.Store(true)
-	require.True(t, new(connection).awaitEffect(k))
+	k.awaitEffect()
+	require.True(t, k.effective())
 	k.run(func() { require.EqualValues(t, stateRunnable, threadState(k.listed.Load())) })
 }

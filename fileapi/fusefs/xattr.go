@@ -14,6 +14,9 @@ import (
 
 // GetXAttr returns an extended attribute, ACLs too.
 func (b *bridge) GetXAttr(cancel <-chan struct{}, in *fuse.InHeader, name string, p []byte) (uint32, fuse.Status) {
+	if b.pages.shrinking(in.Pid) != nil { // its chown would remove the file's capabilities
+		return 0, fuse.ENOATTR
+	}
 	if name == processXattr && in.NodeId == fuse.FUSE_ROOT_ID {
 		return answer(p, strconv.AppendInt(nil, int64(os.Getpid()), 10), fuse.OK)
 	}

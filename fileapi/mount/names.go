@@ -284,7 +284,7 @@ func (fs *FS) Entries(ctx context.Context, dir machine.Ino, after uint64, max in
 		switch {
 		case err == nil:
 			e.Attr = a
-		case ctx.Err() != nil: // a size without the buffered writes would look like a truncation
+		case store.KindOf(err) != store.KindNotFound: // a size without the buffered writes would look like a truncation
 			return nil, err
 		}
 	}
