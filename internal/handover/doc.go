@@ -27,4 +27,6 @@
 // [Supervisor], in advance: the file, the state that does not change, and a [Ledger] in which it
 // records the state that does. A worker that ends with a checkpoint in place has crashed, and the
 // next one gets it. A worker withdraws its checkpoint before it ends or calls Give.
+//
+// Mounts and mapped volumes both run this way, and [Detach] puts their supervisor in the background.
 package handover

@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"runtime"
 	"strconv"
+	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -29,7 +30,7 @@ const (
 type Checkpoint struct {
 	State    json.RawMessage `json:",omitempty"`
 	Restarts uint64          // how many workers were started from it, this one included
-	File     *os.File        `json:"-"`
+	File     *os.File        `json:"-"` // nil, like Ledger, if there is only a state
 	Ledger   *os.File        `json:"-"`
 }
 
@@ -45,7 +46,7 @@ func (c *Conn) sendCheckpoint(k *Checkpoint) error {
 	if k == nil {
 		return c.Send(&Checkpoint{})
 	}
-	if err := c.send(k, k.File); err != nil {
+	if err := c.send(k, k.File); err != nil || k.File == nil {
 		return err
 	}
 	return c.send(true, k.Ledger)
@@ -54,13 +55,15 @@ func (c *Conn) sendCheckpoint(k *Checkpoint) error {
 func (c *Conn) receiveCheckpoint() (*Checkpoint, error) {
 	k := &Checkpoint{}
 	var err error
-	if k.File, err = c.receive(k); err == nil && k.File != nil {
-		if k.Ledger, err = c.Take(new(bool)); err == nil {
-			return k, nil
-		}
+	k.File, err = c.receive(k)
+	if err == nil && k.File != nil {
+		k.Ledger, err = c.Take(new(bool))
 	}
-	k.close()
-	return nil, err
+	if err != nil || k.State == nil {
+		k.close()
+		return nil, err
+	}
+	return k, nil
 }
 
 // connOf takes over one end of a socket pair.
@@ -81,14 +84,32 @@ func connOf(f *os.File) (*Conn, error) {
 type Supervisor struct {
 	// Command returns the command of a worker, which calls [Supervised].
 	Command func() *exec.Cmd
+	Log     *slog.Logger
+
+	// The other functions may be nil.
+
 	// Started is called when a worker has started.
 	Started func()
+	// Kept is called with the state of each new checkpoint, but never at the same time as Restart.
+	Kept func(state json.RawMessage)
+	// Restart decides whether a worker that ended with a checkpoint in place is replaced. The code is
+	// negative if it was killed. Without Restart it is, unless many have crashed in a row.
+	Restart func(code int) (bool, error)
 	// Repair prepares the file of a dead worker for the next one. It may close the file and return
 	// another. After an error no worker is started.
 	Repair func(*os.File) (*os.File, error)
-	Log    *slog.Logger
+	// Stop ends the worker when the context ends, and Run returns its error. It is for work that
+	// needs a worker in order to stop. Without Stop the worker's own context ends.
+	Stop func(worker *os.Process, ended <-chan struct{}) error
 
 	kept *Checkpoint
+}
+
+// outcome is how a worker ended.
+type outcome struct {
+	code    int // negative unless it exited by itself
+	how     string
+	stopped bool // by Stop
 }
 
 // Run returns the exit code of the first worker that ends without a checkpoint. An error says why
@@ -100,96 +121,134 @@ func (s *Supervisor) Run(ctx context.Context) (int, error) {
 	backoff := retry.Exponential(5*time.Millisecond, time.Second)
 	for crashes := 1; ; crashes++ {
 		began := time.Now()
-		code, how, err := s.runWorker(ctx)
+		end, err := s.runWorker(ctx)
 		switch {
-		case err != nil && s.kept == nil:
+		case end.stopped, err != nil && s.kept == nil:
 			return 0, err
 		case err != nil: // memory may be short for a moment
-			how = err.Error()
-		case s.kept == nil && code >= 0:
-			return code, nil
+			end = outcome{code: -1, how: err.Error()}
+		case s.kept == nil && end.code >= 0:
+			return end.code, nil
 		case s.kept == nil:
-			return 0, fmt.Errorf("the process ended (%s)", how)
+			return 0, fmt.Errorf("the process ended (%s)", end.how)
 		}
 		if time.Since(began) >= stableRun {
 			crashes = 1
 			backoff.Reset()
 		}
-		if crashes == maxCrashes {
-			return 0, fmt.Errorf("the process ended %d times in a row soon after its start (%s)", crashes, how)
+		if s.Restart != nil {
+			if again, err := s.Restart(end.code); err != nil || !again {
+				return 0, err
+			}
+		} else if crashes == maxCrashes {
+			return 0, fmt.Errorf("the process ended %d times in a row soon after its start (%s)", crashes, end.how)
 		}
-		file, err := s.Repair(s.kept.File)
-		if err == nil {
-			s.kept.File = file
-			err = backoff.Wait(ctx)
-		}
-		if err != nil {
-			return 0, fmt.Errorf("the process ended (%s): %w", how, err)
+		if err := s.prepareRestart(ctx, backoff.Next()); err != nil {
+			return 0, fmt.Errorf("the process ended (%s): %w", end.how, err)
 		}
 		s.kept.Restarts++
-		s.Log.Error("the process ended unexpectedly; starting another", "cause", how)
+		s.Log.Error("the process ended unexpectedly; starting another", "cause", end.how)
 	}
 }
 
-// runWorker runs one worker. The code is negative unless it exited by itself.
-func (s *Supervisor) runWorker(ctx context.Context) (code int, how string, err error) {
+// prepareRestart repairs the checkpoint's file, and pauses.
+func (s *Supervisor) prepareRestart(ctx context.Context, pause time.Duration) error {
+	if s.Repair != nil {
+		file, err := s.Repair(s.kept.File)
+		if err != nil {
+			return err
+		}
+		s.kept.File = file
+	}
+	if s.Stop != nil { // it needs a worker
+		ctx = context.WithoutCancel(ctx)
+	}
+	return retry.Sleep(ctx, pause)
+}
+
+// runWorker runs one worker.
+func (s *Supervisor) runWorker(ctx context.Context) (end outcome, err error) {
 	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
-		return 0, "", err
+		return end, err
 	}
 	theirs := os.NewFile(uintptr(pair[1]), "worker")
 	defer theirs.Close()
 	c, err := connOf(os.NewFile(uintptr(pair[0]), "supervisor"))
 	if err != nil {
-		return 0, "", err
+		return end, err
 	}
 	defer c.Close()
 	cmd := s.Command()
 	cmd.ExtraFiles = []*os.File{theirs}
 	if err := cmd.Start(); err != nil {
-		return 0, "", err
+		return end, err
 	}
 	theirs.Close()
-	s.Started()
+	if s.Started != nil {
+		s.Started()
+	}
 	_ = c.sendCheckpoint(s.kept) // it fails if the worker is dead already
-	// Not a signal: the worker may get the same one from a terminal, and would take two for a demand
-	// to exit at once.
-	defer context.AfterFunc(ctx, func() { _ = c.Send(true) })()
 
-	received := make(chan struct{})
+	var receiving sync.WaitGroup
+	receiving.Go(func() { s.receive(c) })
+	ended := make(chan struct{})
 	go func() {
-		defer close(received)
-		for {
-			k, err := c.receiveCheckpoint()
-			if err != nil {
-				return
-			}
-			s.kept.close()
-			s.kept = k
-		}
+		defer close(ended)
+		end.code, end.how = s.awaitDeath(cmd)
+		_ = c.c.CloseRead() // what was sent can still be read
+		receiving.Wait()
 	}()
-	code, how = awaitDeath(cmd)
-	_ = c.c.CloseRead() // what was sent can still be read
-	<-received
-	return code, how, nil
+	select {
+	case <-ended:
+		return end, nil
+	case <-ctx.Done():
+	}
+	if s.Stop != nil {
+		err = s.Stop(cmd.Process, ended)
+	} else {
+		// Not a signal: the worker may get the same one from a terminal, and would take two for a demand
+		// to exit at once.
+		_ = c.Send(true)
+	}
+	<-ended
+	end.stopped = s.Stop != nil
+	return end, err
 }
 
-// awaitDeath returns when a process runs no more code. It may not be gone by then: a thread can be
-// stuck in the kernel until the next worker answers a request.
-func awaitDeath(cmd *exec.Cmd) (code int, how string) {
+// receive keeps a worker's latest checkpoint until the connection ends.
+func (s *Supervisor) receive(c *Conn) {
+	for {
+		k, err := c.receiveCheckpoint()
+		if err != nil {
+			return
+		}
+		s.kept.close()
+		s.kept = k
+		if k != nil && s.Kept != nil {
+			s.Kept(k.State)
+		}
+	}
+}
+
+// awaitDeath returns when a process runs no more code. With Repair it may not be gone by then: a thread
+// can be stuck in the kernel until the next worker answers a request.
+func (s *Supervisor) awaitDeath(cmd *exec.Cmd) (code int, how string) {
 	path := fmt.Sprintf("/proc/%d/stat", cmd.Process.Pid)
 	exited := make(chan struct{})
 	go func() {
 		_ = cmd.Wait() // ProcessState has the outcome
 		close(exited)
 	}()
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
+	var tick <-chan time.Time
+	if s.Repair != nil {
+		tick = time.Tick(time.Second)
+	}
 	for seen := 0; seen < 2; {
 		select {
 		case <-exited:
 			return cmd.ProcessState.ExitCode(), cmd.ProcessState.String()
-		case <-tick.C:
+		case <-tick:
 		}
 		stat, _ := os.ReadFile(path)
 		if ended(stat) {

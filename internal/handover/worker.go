@@ -41,6 +41,7 @@ func Supervised(ctx context.Context) (*Worker, context.Context, error) {
 }
 
 // Keep replaces the checkpoint. If the process ends before Release, another one is started with it.
+// The file and the ledger may both be nil.
 func (w *Worker) Keep(state any, file *os.File, ledger *Ledger) error {
 	b, err := json.Marshal(state)
 	if err != nil {
@@ -51,7 +52,11 @@ func (w *Worker) Keep(state any, file *os.File, ledger *Ledger) error {
 	if w.stopping.Err() != nil {
 		return nil
 	}
-	return w.c.sendCheckpoint(&Checkpoint{State: b, File: file, Ledger: ledger.File()})
+	k := &Checkpoint{State: b, File: file}
+	if file != nil {
+		k.Ledger = ledger.File()
+	}
+	return w.c.sendCheckpoint(k)
 }
 
 // Release withdraws the checkpoint. The supervisor learns of that even if the process dies at once.

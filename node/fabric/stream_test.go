@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc/peer"
 
+	"github.com/cairn-storage/cairn/internal/catrust"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/store"
@@ -211,7 +212,7 @@ func TestStreamsNeedAMembersCertificate(t *testing.T) {
 	_, addr := serve(t, ca, 2)
 	fingerprint, err := pki.Fingerprint(ca.CertPEM)
 	require.NoError(t, err)
-	cfg := pki.TrustCA(fingerprint)
+	cfg := catrust.TrustCA(fingerprint)
 	cfg.NextProtos = []string{"cairn-stream/1"}
 	conn, err := tls.Dial("tcp", addr, cfg)
 	require.NoError(t, err)

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"github.com/cairn-storage/cairn/internal/catrust"
 )
 
 // Credentials are a node's certificate and key as its connections use them. They
@@ -49,11 +51,11 @@ func (c *Credentials) Set(caPEM, certPEM, keyPEM []byte) error {
 		return fmt.Errorf("node certificate: %w", err)
 	}
 	signer := x509.NewCertPool()
-	signer.AddCert(undated(ca))
+	signer.AddCert(catrust.Undated(ca))
 	chain, err := x509.ParseCertificates(slices.Concat(pair.Certificate...))
 	if err == nil {
 		// A node must start with a certificate that is outside its dates, in order to renew it.
-		err = verifyChain(chain, x509.VerifyOptions{Roots: signer, CurrentTime: pair.Leaf.NotBefore, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
+		err = catrust.VerifyChain(chain, x509.VerifyOptions{Roots: signer, CurrentTime: pair.Leaf.NotBefore, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
 	}
 	if err != nil {
 		return fmt.Errorf("node certificate: %w", err)
@@ -101,7 +103,7 @@ func (c *Credentials) AnyMemberTLS() *tls.Config {
 }
 
 func (c *Credentials) verifyMember(s tls.ConnectionState, name string) error {
-	return verifyChain(s.PeerCertificates, x509.VerifyOptions{Roots: c.state.Load().pool, DNSName: name, CurrentTime: c.clock()})
+	return catrust.VerifyChain(s.PeerCertificates, x509.VerifyOptions{Roots: c.state.Load().pool, DNSName: name, CurrentTime: c.clock()})
 }
 
 // Fingerprint returns that of the CA; see [Fingerprint].

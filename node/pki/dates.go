@@ -5,6 +5,8 @@ import (
 	"encoding/pem"
 	"slices"
 	"time"
+
+	"github.com/cairn-storage/cairn/internal/catrust"
 )
 
 // backdating is how long before it is signed a certificate becomes valid, since clocks differ.
@@ -19,20 +21,11 @@ func span(now time.Time, others ...time.Time) (earliest, latest time.Time) {
 	return slices.MinFunc(all, time.Time.Compare), slices.MaxFunc(all, time.Time.Compare)
 }
 
-// undated returns a CA's certificate as one that is always valid. The trust in a CA ends with its
-// rotation. If its dates counted, one that was made under a wrong clock would cut all connections,
-// and with them the quorum that could replace it.
-func undated(ca *x509.Certificate) *x509.Certificate {
-	always := *ca
-	always.NotBefore, always.NotAfter = time.Time{}, time.Date(9999, 12, 31, 0, 0, 0, 0, time.UTC)
-	return &always
-}
-
 func undatedPool(caPEM []byte) *x509.CertPool {
 	pool := x509.NewCertPool()
 	for block, rest := pem.Decode(caPEM); block != nil; block, rest = pem.Decode(rest) {
 		if ca, err := x509.ParseCertificate(block.Bytes); err == nil {
-			pool.AddCert(undated(ca))
+			pool.AddCert(catrust.Undated(ca))
 		}
 	}
 	return pool

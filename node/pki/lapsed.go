@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/cairn-storage/cairn/internal/catrust"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/placement"
 )
@@ -45,7 +46,7 @@ func (c *Credentials) VerifyRenewal(public, chainPEM, signature []byte) (node pl
 	if _, err := fmt.Sscanf(chain[0].Subject.CommonName, "cairn node %d", &node); err != nil {
 		return 0, errors.New("the certificate is not that of a node")
 	}
-	err = verifyChain(chain, x509.VerifyOptions{
+	err = catrust.VerifyChain(chain, x509.VerifyOptions{
 		Roots: c.state.Load().pool, DNSName: fabric.NodeName(node), CurrentTime: chain[0].NotBefore,
 		KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 	})

@@ -88,13 +88,3 @@ func Expiry(certPEM []byte) (time.Time, error) {
 	}
 	return cert.NotAfter, nil
 }
-
-// verifyChain checks that chain[0] leads to one of the roots through the rest.
-func verifyChain(chain []*x509.Certificate, opts x509.VerifyOptions) error {
-	opts.Intermediates = x509.NewCertPool()
-	for _, c := range chain[1:] {
-		opts.Intermediates.AddCert(undated(c))
-	}
-	_, err := chain[0].Verify(opts)
-	return err
-}

@@ -10,6 +10,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/cairn-storage/cairn/internal/catrust"
 )
 
 // ClusterKey seals secrets at rest and authenticates join tokens. Every member
@@ -108,4 +110,15 @@ func ParseToken(s string) (Token, error) {
 
 // TLS returns the configuration to call a member with before one has a
 // certificate: the member must show a certificate of the token's CA.
-func (t Token) TLS() *tls.Config { return TrustCA(t.CA) }
+func (t Token) TLS() *tls.Config { return catrust.TrustCA(t.CA) }
+
+// Fingerprint returns the SHA-256 of a CA's certificate (PEM), by which those know
+// it who are not members.
+func Fingerprint(caPEM []byte) ([]byte, error) {
+	cert, err := parseCert(caPEM)
+	if err != nil {
+		return nil, err
+	}
+	fp := sha256.Sum256(cert.Raw)
+	return fp[:], nil
+}

@@ -1,6 +1,22 @@
 package raftgroup
 
-import "sync"
+import (
+	"sync"
+
+	"github.com/cairn-storage/cairn/internal/sequence"
+)
+
+// Session names the commands of one client with one group.
+type Session struct{ *sequence.Session }
+
+// NewSession is [sequence.NewSession].
+func NewSession(client uint64) *Session { return &Session{sequence.NewSession(client)} }
+
+// Begin names a command. The caller fills in Data and Freeing.
+func (s *Session) Begin() Command {
+	name := s.Session.Begin()
+	return Command{Client: name.Client, Seq: name.Seq, Low: name.Low}
+}
 
 // Sessions are those of one writer with all groups. Each group knows it as another
 // client: what one group cannot answer keeps none of the others from forgetting the

@@ -8,9 +8,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"strings"
 
 	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/keysource"
 	"github.com/cairn-storage/cairn/internal/durable"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -77,30 +77,8 @@ func (c *Credentials) write(path string) error {
 
 // ReadCredentials reads the file.
 func ReadCredentials(path string) (Credentials, error) {
-	b, err := os.ReadFile(path)
-	if err != nil {
-		return Credentials{}, err
-	}
-	return parseCredentials(path, string(b))
-}
-
-func parseCredentials(path, text string) (c Credentials, err error) {
-	for line := range strings.Lines(text) {
-		k, v, _ := strings.Cut(line, "=")
-		switch strings.TrimSpace(k) {
-		case "aws_access_key_id":
-			c.AccessKey = strings.TrimSpace(v)
-		case "aws_secret_access_key":
-			c.Secret = strings.TrimSpace(v)
-		}
-	}
-	if c.AccessKey == "" || c.Secret == "" {
-		return c, &store.Error{
-			Op: "read credentials", Kind: store.KindCorrupt, Resource: path,
-			Hint: "remove the file to generate new root keys at the next start",
-		}
-	}
-	return c, nil
+	key, err := keysource.ReadFile(path)
+	return Credentials{AccessKey: key.ID, Secret: key.Secret}, err
 }
 
 func newCredentials() Credentials {

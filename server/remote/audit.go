@@ -11,6 +11,7 @@ import (
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/guard"
+	"github.com/cairn-storage/cairn/remote/protocol"
 )
 
 // attempt is what is known of a sign-in, as far as it has got.
@@ -57,7 +58,7 @@ func (s *Server) record(ctx context.Context, c *call, a *attempt, err error) {
 		return
 	}
 	input := map[string]any{"fileSystem": a.filesystem}
-	e := &audit.Call{Service: service, Name: "NewClientConnection", Who: a.who, Input: input}
+	e := &audit.Call{Service: protocol.Service, Name: "NewClientConnection", Who: a.who, Input: input}
 	e.Over(c.request)
 	e.Fail(err)
 	if a.accessPoint != "" {

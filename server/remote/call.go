@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cairn-storage/cairn/remote/protocol"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -30,13 +31,13 @@ func newCall(w http.ResponseWriter, r *http.Request) *call {
 
 // head reads the request's head. What is left is the tail.
 func (c *call) head(m proto.Message) error {
-	var n [headPrefix]byte
+	var n [protocol.HeadPrefix]byte
 	if err := c.read(n[:]); err != nil {
 		return err
 	}
 	size := binary.BigEndian.Uint32(n[:])
-	if size > maxHead {
-		return store.Errorf(store.KindTooLarge, "read call", "a header of %d bytes; at most %d are allowed", size, maxHead)
+	if size > protocol.MaxHead {
+		return store.Errorf(store.KindTooLarge, "read call", "a header of %d bytes; at most %d are allowed", size, protocol.MaxHead)
 	}
 	b := make([]byte, size)
 	if err := c.read(b); err != nil {
@@ -56,7 +57,7 @@ func (c *call) read(b []byte) error {
 	}
 	known := copy(b, c.peeked)
 	c.peeked = c.peeked[known:]
-	err := c.conn.SetReadDeadline(time.Now().Add(transferTime(len(b))))
+	err := c.conn.SetReadDeadline(time.Now().Add(protocol.TransferTime(len(b))))
 	if err == nil {
 		_, err = io.ReadFull(c.request.Body, b[known:])
 	}
@@ -82,15 +83,12 @@ func (c *call) peek(n int) ([]byte, error) {
 
 // reply answers. The parts may be used again when it returns.
 func (c *call) reply(head proto.Message, tail ...[]byte) error {
-	first, err := encodeHead(head)
+	first, err := protocol.EncodeHead(head)
 	if err != nil {
 		return err
 	}
 	return c.send(http.StatusOK, append([][]byte{first}, tail...))
 }
-
-// statusFailed is that of an answer which is an encoded [store.Error].
-const statusFailed = http.StatusUnprocessableEntity
 
 // fail answers with an error, unless something was sent already: then the client
 // finds the answer cut off. What is left of a short request is read by net/http.
@@ -99,9 +97,9 @@ func (c *call) fail(err error) {
 		return
 	}
 	if c.left != 0 {
-		_ = c.conn.SetReadDeadline(time.Now().Add(transferTime(0)))
+		_ = c.conn.SetReadDeadline(time.Now().Add(protocol.TransferTime(0)))
 	}
-	_ = c.send(statusFailed, [][]byte{store.AppendError(nil, err)}) // if it fails, the client has gone
+	_ = c.send(protocol.StatusFailed, [][]byte{store.AppendError(nil, err)}) // if it fails, the client has gone
 }
 
 func (c *call) send(status int, parts [][]byte) error {
@@ -110,7 +108,7 @@ func (c *call) send(status int, parts [][]byte) error {
 		n += len(p)
 	}
 	c.answered = true
-	if err := c.conn.SetWriteDeadline(time.Now().Add(transferTime(n))); err != nil {
+	if err := c.conn.SetWriteDeadline(time.Now().Add(protocol.TransferTime(n))); err != nil {
 		return err
 	}
 	h := c.w.Header()

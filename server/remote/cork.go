@@ -10,9 +10,6 @@ import (
 // minCorked is the size from which net/http would write an answer in more than one piece.
 const minCorked = 3 << 10
 
-// corkBuffers hold what one system call writes.
-const corkBuffers = sockio.ArenaPool(256 << 10)
-
 type connKey struct{}
 
 // withConn is the server's ConnContext.

@@ -1,5 +1,5 @@
-// Package remote is the engine's store for a process that is not a node: a mount
-// of a shared filesystem. [Server] runs at a node and serves [Client]s, of which
+// Package remote serves the engine's store to processes that are not nodes: mounts of shared
+// filesystems. [Server] runs at a node and serves the clients of the top-level package remote, of which
 // there may be thousands, and none is trusted.
 //
 // # Who may what
@@ -30,12 +30,6 @@
 // Tokens and seals are made with the cluster's key, so a node remembers no client
 // and any node will do.
 //
-// # Which node
-//
-// A client uses one of the nodes that it was given, such as the mount target of its zone. That tells it
-// of a standby in each zone, its own first. A call that fails goes to the next node, and takes the
-// client along; from a standby it returns within half a minute of when a given node serves again.
-//
 // # Overload
 //
 // A slow cluster must not get more work for being slow. The node tells a client twice a second that its
@@ -59,7 +53,7 @@
 //	the client                        –                              once or not at all
 //
 // A process can go on in the place of another one, as the same client: it is told the secret, and
-// names its commands behind those of the other. See [Client.Continue].
+// names its commands behind those of the other. See Continue of the client.
 //
 // # Bytes
 //

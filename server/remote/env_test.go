@@ -12,8 +12,10 @@ import (
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/iam/sigv4"
 	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/fileapi/guard"
 	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/remote"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
 	"github.com/cairn-storage/cairn/store/storetest"
@@ -101,16 +103,15 @@ func (c *cluster) start(cfg Config) *Server {
 	return s
 }
 
-func (c *cluster) client(key sigv4.AccessKey, fs string, nodes ...string) (*Client, error) {
-	return Open(context.Background(), ClientConfig{Nodes: nodes, CA: c.print, Region: region, Key: key, Filesystem: fs})
+func (c *cluster) client(key sigv4.AccessKey, fs string, nodes ...string) (*remote.Client, error) {
+	return remote.Open(context.Background(), remote.ClientConfig{Nodes: nodes, CA: c.print, Service: guard.Login{Region: region, Key: key}, Filesystem: fs, InOrder: true})
 }
 
 // open opens a filesystem; the first of nodes is the one that is used first.
-func (c *cluster) open(key sigv4.AccessKey, fs string, nodes ...string) *Client {
+func (c *cluster) open(key sigv4.AccessKey, fs string, nodes ...string) *remote.Client {
 	cl, err := c.client(key, fs, nodes...)
 	require.NoError(c.t, err)
 	c.t.Cleanup(cl.Close)
-	cl.at.Store(0)
 	return cl
 }
 

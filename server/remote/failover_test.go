@@ -10,11 +10,13 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/remote/protocol"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
 )
@@ -39,11 +41,13 @@ func TestNodeDiesBehindACommit(t *testing.T) {
 	c.filesystem("fs", "somebody")
 	const deaths, writers, each = 3, 4, 20
 	var nodes []string
+	var died atomic.Int64
 	for range deaths {
 		var s atomic.Pointer[Server]
 		var commands atomic.Int64
 		h := &hooked{st, func() {
 			if commands.Add(1) == 10 {
+				died.Add(1)
 				_ = s.Load().http.Close()
 			}
 		}}
@@ -62,7 +66,7 @@ func TestNodeDiesBehindACommit(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	require.GreaterOrEqual(t, cl.at.Load(), uint64(deaths), "all have died")
+	require.EqualValues(t, deaths, died.Load(), "all have died")
 	got, err := cl.Ask(ctx, cl.NS(), []byte("k"), get("k"))
 	require.NoError(t, err)
 	require.EqualValues(t, writers*each, binary.BigEndian.Uint64(got))
@@ -182,12 +186,13 @@ func TestDamagedBytesAreNotReturned(t *testing.T) {
 
 // A read that was announced keeps what it reads from being deleted, at a node that
 // was told later.
-func TestReadingIsAnnounced(t *testing.T) {
+func TestReadingIsAnnounced(t *testing.T) { synctest.Test(t, readingIsAnnounced) }
+
+func readingIsAnnounced(t *testing.T) {
 	ctx := context.Background()
 	c, st := inMemory(t)
 	c.filesystem("fs", "somebody")
-	s := c.node(st)
-	cl := c.open(c.root, "fs", s.Addr())
+	cl := c.openPipes(map[string]*pipes{"node:1": servePipes(t, c.config(st), func() {})}, "node:1")
 	key := []byte("k")
 	p, err := cl.Put(ctx, store.Owner{NS: cl.NS(), Key: key}, store.ClassStandard, []byte("old"))
 	require.NoError(t, err)
@@ -195,10 +200,10 @@ func TestReadingIsAnnounced(t *testing.T) {
 	require.NoError(t, err)
 
 	done := cl.Reading()
-	defer done()
+	time.Sleep(time.Second) // of the clock's grain
 	_, err = cl.Do(ctx, cl.NS(), key, bind("k"))
 	require.NoError(t, err)
-	cl.tell(ctx, cl.reads.oldest()+time.Second) // of the clock's grain
+	time.Sleep(protocol.AnnounceEvery)
 	st.SetClock(func() time.Time { return time.Now().Add(time.Hour) })
 	gone, err := st.Collect()
 	require.NoError(t, err)
@@ -207,7 +212,8 @@ func TestReadingIsAnnounced(t *testing.T) {
 	require.NoError(t, err)
 	b.Release()
 
-	s.readings.close()
+	done()
+	time.Sleep(readingLease)
 	gone, err = st.Collect()
 	require.NoError(t, err)
 	require.Equal(t, 1, gone)

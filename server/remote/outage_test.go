@@ -11,7 +11,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/fileapi/guard"
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/remote"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -64,10 +66,8 @@ func TestCommandsWaitForAQuorum(t *testing.T) {
 		go func() { _ = s.http.Serve(tls.NewListener(network, cfg.TLS)) }()
 		defer s.http.Close()
 
-		trust := transport(c.print)
-		trust.DialContext = network.dial
-		cl := newClient(ClientConfig{Nodes: []string{"node:1"}, Region: region, Key: c.root, Filesystem: "fs"}, trust)
-		require.NoError(t, cl.open(t.Context()))
+		cl, err := remote.Open(t.Context(), remote.ClientConfig{Nodes: []string{"node:1"}, Service: guard.Login{Region: region, Key: c.root}, Filesystem: "fs", CA: c.print, Dial: network.dial})
+		require.NoError(t, err)
 		defer cl.Close()
 		began := time.Now()
 		got, err := cl.Do(t.Context(), cl.NS(), []byte("k"), add("k"))

@@ -2,10 +2,10 @@ package remote
 
 import (
 	"context"
-	"net/http"
 	"time"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/remote/protocol"
 )
 
 const (
@@ -13,12 +13,10 @@ const (
 	// third of what they move.
 	leastMetered = 4 << 10
 	readsCount   = 3
-	// smallCall is the size up to which the bytes of a blob do not wait for larger ones.
-	smallCall = 64 << 10
 	// stillEvery is how often a client is told that its call waits.
 	stillEvery = 3 * time.Second
 	// aliveEvery is the same for a call that the cluster is slow to answer.
-	aliveEvery = quiet / 2
+	aliveEvery = protocol.Quiet / 2
 )
 
 // metered returns what n bytes count of which one in so many does.
@@ -70,16 +68,10 @@ func (s *Server) paceCommand(ctx context.Context, c *call, v *session) (context.
 }
 
 // still tells the client that its call goes on. If it has gone, the request's context ends.
-func (c *call) still() { c.tell(statusWaiting) }
-
-// Interim responses.
-const (
-	statusWaiting = http.StatusProcessing // for throughput or space: another node would be no faster
-	statusAlive   = http.StatusEarlyHints // the node runs, and waits for other nodes
-)
+func (c *call) still() { c.tell(protocol.StatusWaiting) }
 
 func (c *call) tell(status int) {
-	if c.conn.SetWriteDeadline(time.Now().Add(transferTime(0))) == nil {
+	if c.conn.SetWriteDeadline(time.Now().Add(protocol.TransferTime(0))) == nil {
 		c.w.WriteHeader(status)
 	}
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/fileapi/mount"
 	"github.com/cairn-storage/cairn/fileapi/quota"
+	"github.com/cairn-storage/cairn/remote"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
 )
@@ -68,8 +69,8 @@ func keyOf(c iamtest.Caller) sigv4.AccessKey {
 	return sigv4.AccessKey{ID: c.AccessKey, Secret: c.Secret, Token: c.Token}
 }
 
-func (x *tenant) enter(key KeySource, filesystem, accessPoint string) (*Client, error) {
-	c, err := Open(x.t.Context(), ClientConfig{Nodes: []string{x.node}, CA: x.print, Region: region, Key: key, Filesystem: filesystem, AccessPoint: accessPoint})
+func (x *tenant) enter(key guard.KeySource, filesystem, accessPoint string) (*remote.Client, error) {
+	c, err := remote.Open(x.t.Context(), remote.ClientConfig{Nodes: []string{x.node}, CA: x.print, Service: guard.Login{Region: region, Key: key}, Filesystem: filesystem, AccessPoint: accessPoint})
 	if err == nil {
 		x.t.Cleanup(c.Close)
 	}
@@ -80,12 +81,12 @@ func (x *tenant) change(f func(*catalog.Settings)) {
 	require.NoError(x.t, x.files.Change(x.t.Context(), x.home, func(s *catalog.Settings) error { f(s); return nil }))
 }
 
-func look(c *Client) error {
+func look(c *remote.Client) error {
 	_, err := machine.NewClient(c, c.NS()).Attr(context.Background(), machine.Root)
 	return err
 }
 
-func putBlob(c *Client) error {
+func putBlob(c *remote.Client) error {
 	_, err := c.Put(context.Background(), store.Owner{NS: c.NS()}, store.ClassStandard, []byte("x"))
 	return err
 }
@@ -103,7 +104,7 @@ func TestMatrix(t *testing.T) {
 			if err != nil {
 				denies(t, err)
 			}
-			require.Equal(t, c.Want == iamtest.Allowed, err == nil && has(cl.Grant()), "%s: %s", action, c.Name)
+			require.Equal(t, c.Want == iamtest.Allowed, err == nil && has(grantOf(t, cl)), "%s: %s", action, c.Name)
 			require.True(t, err != nil || c.Want == iamtest.Allowed || c.Want == iamtest.Denied, c.Name)
 		}
 	}
@@ -175,7 +176,11 @@ func TestSessionsExpireAndAreRenewed(t *testing.T) {
 	rows := machine.NewClient(c, c.NS())
 	s, err := rows.OpenSession(t.Context(), &machine.OpenSession{Lease: machine.MaxLease})
 	require.NoError(t, err)
-	c.entry.drop(c.entry.last())
+	again, err := remote.Open(t.Context(), remote.ClientConfig{ // the same client signs in again
+		Nodes: []string{x.node}, CA: x.print, Service: guard.Login{Region: region, Key: &keys}, Filesystem: x.home.ID(), AccessPoint: "fsap-a", Secret: c.Secret(),
+	})
+	require.NoError(t, err)
+	again.Close()
 	require.NoError(t, look(c))
 
 	x.pass(2 * time.Minute)
@@ -238,4 +243,10 @@ func TestQuotaOfBytes(t *testing.T) {
 	require.NoError(t, err)
 	x.pass(5 * time.Second)
 	require.NoError(t, save(other, "more", 10))
+}
+
+func grantOf(t *testing.T, c *remote.Client) *guard.Grant {
+	g, err := guard.Decode(c.Grant())
+	require.NoError(t, err)
+	return g
 }

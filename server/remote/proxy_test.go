@@ -10,6 +10,7 @@ import (
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/internal/forwarded"
+	"github.com/cairn-storage/cairn/remote/protocol"
 	"github.com/cairn-storage/cairn/store/memstore"
 )
 
@@ -22,7 +23,7 @@ func TestOnlyATrustedProxyNamesTheClient(t *testing.T) {
 	require.NoError(t, err)
 	s := x.start(cfg)
 	for peer, want := range map[string]string{"10.0.0.1:5": "192.0.2.7:0", "10.0.0.2:5": "10.0.0.2:5"} {
-		r := httptest.NewRequest(http.MethodPost, pathSession+"?filesystem=home&client="+strings.Repeat("00", nonceSize), nil)
+		r := httptest.NewRequest(http.MethodPost, protocol.PathSession+"?filesystem=home&client="+strings.Repeat("00", protocol.NonceSize), nil)
 		r.RemoteAddr = peer
 		r.Header.Set("X-Forwarded-For", "192.0.2.7")
 		x.calls = nil

@@ -3,15 +3,15 @@ package remote
 import (
 	"sync"
 	"time"
+
+	"github.com/cairn-storage/cairn/remote/protocol"
 )
 
 const (
 	// maxReading is how long a read may keep blobs: see store.Blobs.
 	maxReading = 24 * time.Hour
-	// announceEvery is how often a client tells of its oldest read, and
-	// readingLease how long a node believes it.
-	announceEvery = time.Minute
-	readingLease  = 4 * announceEvery
+	// readingLease is how long a node believes a client that told of its oldest read.
+	readingLease = 4 * protocol.AnnounceEvery
 )
 
 // readings are the reads of clients that this node knows of, one a client.

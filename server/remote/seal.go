@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/fileapi/guard"
+	"github.com/cairn-storage/cairn/remote/protocol"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -39,15 +40,12 @@ func (s seals) over(b []byte) []byte {
 	return h.Sum(nil)
 }
 
-// nonceSize is the length of what a client tells itself from others by.
-const nonceSize = 16
-
 // clientNumber returns the number that names a client's commands. It follows from
 // the account that signs in, for which filesystem, and a nonce that the client keeps as long as
 // it lives: so it has the same number at every node and after each renewal, and
 // nobody can get another's. The numbers of nodes are below 2^32, those that
 // join have the top bit; this one has the second.
-func (s seals) clientNumber(ns store.NS, nonce [nonceSize]byte, account string) uint64 {
+func (s seals) clientNumber(ns store.NS, nonce [protocol.NonceSize]byte, account string) uint64 {
 	b := binary.BigEndian.AppendUint64([]byte{sealClient}, uint64(ns))
 	b = append(append(b, nonce[:]...), account...)
 	return binary.BigEndian.Uint64(s.over(b))>>2 | 1<<62
@@ -60,17 +58,8 @@ func (s seals) token(v *session) (string, error) {
 	return base64.RawURLEncoding.EncodeToString(append(b, s.over(b)...)), err
 }
 
-// reasonSession marks a refusal that signing in again may mend.
-const reasonSession = "session"
-
-// badToken reports whether err is such a refusal. The reason alone does not tell: a filesystem
-// gives the same when the session of a mount is over, and that the mount must hear.
-func badToken(err error) bool {
-	return store.Is(err, store.KindDenied) && store.ReasonOf(err) == reasonSession
-}
-
 func signInAgain(cause error, hint string) error {
-	return &store.Error{Op: "call", Kind: store.KindDenied, Reason: reasonSession, Err: cause, Hint: hint}
+	return &store.Error{Op: "call", Kind: store.KindDenied, Reason: protocol.ReasonSession, Err: cause, Hint: hint}
 }
 
 // open returns the session of a token, as it was when the token was made.

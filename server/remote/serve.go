@@ -13,6 +13,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/traffic"
 	"github.com/cairn-storage/cairn/internal/uri"
 	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/remote/protocol"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -38,8 +39,8 @@ func (s *Server) enter(ctx context.Context, c *call, a *attempt) (*pb.RemoteSess
 	}
 	a.client, a.filesystem, a.accessPoint = query.Get("client"), query.Get("filesystem"), query.Get("accesspoint")
 	nonce, err := hex.DecodeString(a.client)
-	if err != nil || len(nonce) != nonceSize {
-		return nil, store.Errorf(store.KindInvalid, op, "client is not %d hex digits", 2*nonceSize)
+	if err != nil || len(nonce) != protocol.NonceSize {
+		return nil, store.Errorf(store.KindInvalid, op, "client is not %d hex digits", 2*protocol.NonceSize)
 	}
 	signed := &sigv4.Request{Method: c.request.Method, Path: c.request.URL.Path, Query: query, Host: c.request.Host, Header: c.request.Header}
 	if err := s.identify(ctx, signed, from.Time, a); err != nil {
@@ -52,7 +53,7 @@ func (s *Server) enter(ctx context.Context, c *call, a *attempt) (*pb.RemoteSess
 	if err != nil {
 		return nil, err
 	}
-	a.mount.Client = s.seals.clientNumber(a.found.NS, [nonceSize]byte(nonce), a.who.CanonicalID)
+	a.mount.Client = s.seals.clientNumber(a.found.NS, [protocol.NonceSize]byte(nonce), a.who.CanonicalID)
 	token, err := s.seals.token(&session{*a.mount, from.Time.Add(sessionLife)})
 	return &pb.RemoteSession{Token: token, Ns: uint64(a.found.NS), LifeMs: sessionLife.Milliseconds(), DataKey: key}, err
 }
@@ -99,8 +100,8 @@ func refuse(op string, err error) error {
 // take reads the rest of a call into memory that room bounds; release gives it back.
 func (s *Server) take(ctx context.Context, c *call) (b []byte, release func(), err error) {
 	n := c.left
-	if n < 0 || n > maxCommand {
-		return nil, nil, store.Errorf(store.KindTooLarge, "read call", "%d bytes; %d are allowed", n, maxCommand)
+	if n < 0 || n > protocol.MaxCommand {
+		return nil, nil, store.Errorf(store.KindTooLarge, "read call", "%d bytes; %d are allowed", n, protocol.MaxCommand)
 	}
 	if err := s.commands.Acquire(ctx, n); err != nil {
 		return nil, nil, busy(err)
@@ -129,7 +130,7 @@ func (s *Server) do(ctx context.Context, c *call, v *session) error {
 	placed := make([]store.Placed, len(q.Placed))
 	for i, r := range q.Placed {
 		var err error
-		if placed[i], err = receiptFromWire(r); err != nil {
+		if placed[i], err = protocol.ReceiptFromWire(r); err != nil {
 			return err
 		}
 		if err := s.seals.check(v.FS, &placed[i]); err != nil {
@@ -153,7 +154,7 @@ func (s *Server) do(ctx context.Context, c *call, v *session) error {
 		return err
 	}
 	var reply []byte
-	c.whileWaiting(statusAlive, aliveEvery, func() {
+	c.whileWaiting(protocol.StatusAlive, aliveEvery, func() {
 		if machine.Reaps(cmd) {
 			reply, err = s.reaping.do(ctx, v.FS, cmd)
 		} else {
@@ -191,7 +192,7 @@ func (s *Server) ask(ctx context.Context, c *call, v *session) error {
 	_, patience := machine.New().Waits(query)
 	c.waits = patience > 0
 	var reply []byte
-	c.whileWaiting(statusAlive, patience+aliveEvery, func() { reply, err = s.cfg.Store.Ask(ctx, v.FS, q.Key, query) })
+	c.whileWaiting(protocol.StatusAlive, patience+aliveEvery, func() { reply, err = s.cfg.Store.Ask(ctx, v.FS, q.Key, query) })
 	if err == nil {
 		err = answered(reply)
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/traffic"
 	"github.com/cairn-storage/cairn/node/root"
 	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/remote/protocol"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -24,7 +25,7 @@ func (s *Server) put(ctx context.Context, c *call, v *session) error {
 	if err := s.guard.Store(ctx, &v.Mount); err != nil {
 		return err
 	}
-	ctx, end, err := s.pace(ctx, c, v, metered(n, 1), n <= smallCall)
+	ctx, end, err := s.pace(ctx, c, v, metered(n, 1), n <= protocol.SmallCall)
 	if err != nil {
 		return err
 	}
@@ -40,7 +41,7 @@ func (s *Server) put(ctx context.Context, c *call, v *session) error {
 	}
 	s.metrics.received.Add(float64(n))
 	var placed store.Placed
-	c.whileWaiting(statusWaiting, aliveEvery, func() {
+	c.whileWaiting(protocol.StatusWaiting, aliveEvery, func() {
 		placed, err = s.cfg.Store.Put(ctx, store.Owner{NS: v.FS, Key: q.Key}, store.Class(q.Class), b)
 	})
 	if err != nil {
@@ -50,7 +51,7 @@ func (s *Server) put(ctx context.Context, c *call, v *session) error {
 	s.owners.know(placed.Blob, holding{v.FS, placed.Len})
 	s.guard.Stored(&v.Mount, placed.Blob)
 	placed.Proof = s.seals.prove(v.FS, &placed)
-	return c.reply(receiptToWire(&placed))
+	return c.reply(protocol.ReceiptToWire(&placed))
 }
 
 // get answers with bytes of a blob. Whose it is, is found out meanwhile.
@@ -60,7 +61,7 @@ func (s *Server) get(ctx context.Context, c *call, v *session) error {
 	if err := c.head(&q); err != nil {
 		return err
 	}
-	ref, err := refFromWire(q.Blob, q.Len, q.Crc)
+	ref, err := protocol.RefFromWire(q.Blob, q.Len, q.Crc)
 	if err != nil {
 		return err
 	}
@@ -70,7 +71,7 @@ func (s *Server) get(ctx context.Context, c *call, v *session) error {
 	if err := s.guard.Read(&v.Mount, ref.Blob); err != nil {
 		return err
 	}
-	ctx, end, err := s.pace(ctx, c, v, metered(int64(q.N), readsCount), q.N <= smallCall)
+	ctx, end, err := s.pace(ctx, c, v, metered(int64(q.N), readsCount), q.N <= protocol.SmallCall)
 	if err != nil {
 		return err
 	}
@@ -100,7 +101,7 @@ func (s *Server) get(ctx context.Context, c *call, v *session) error {
 	}
 	crc, known := b.KnownCRC()
 	if !known {
-		crc = sum(b.Parts()...)
+		crc = protocol.Sum(b.Parts()...)
 	}
 	err = c.reply(&pb.RemoteBytes{Crc: crc}, b.Parts()...)
 	if err == nil {
@@ -141,4 +142,13 @@ func (s *Server) reading(_ context.Context, c *call, v *session) error {
 	ago := min(max(time.Duration(q.AgoMs)*time.Millisecond, 0), maxReading)
 	s.readings.hold(v.Client, s.cfg.Store.ReadingSince(ago))
 	return c.reply(&pb.RemoteDone{})
+}
+
+// standbys answers with nodes at which the client can go on if this one dies.
+func (s *Server) standbys(ctx context.Context, c *call, _ *session) error {
+	var reply pb.RemoteStandbys
+	if s.cfg.Standbys != nil {
+		reply.Addresses = s.cfg.Standbys(ctx)
+	}
+	return c.reply(&reply)
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/traffic"
 	"github.com/cairn-storage/cairn/internal/forwarded"
 	"github.com/cairn-storage/cairn/internal/sockio"
+	"github.com/cairn-storage/cairn/remote/protocol"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -54,14 +55,12 @@ const (
 	// drainTime is what running calls get when the server closes.
 	drainTime = 5 * time.Second
 
-	headerTime    = 10 * time.Second
-	idleTime      = 2 * time.Minute
 	maxHTTPHeader = 8<<10 + iam.MaxToken
 
 	// maxPayloads and maxCommands bound the memory of all calls, in bytes: blobs on
 	// their way, and commands and queries, which must not wait for them.
 	maxPayloads = 16 * store.MaxBlob
-	maxCommands = 64 * maxCommand
+	maxCommands = 64 * protocol.MaxCommand
 )
 
 // Server serves clients at an address of its own.
@@ -101,14 +100,14 @@ func Start(cfg Config) (*Server, error) {
 	s.listener, s.served = l, make(chan error, 1)
 	tc := &tls.Config{GetCertificate: cfg.TLS.GetCertificate, MinVersion: cfg.TLS.MinVersion, NextProtos: []string{"http/1.1"}}
 	go func() {
-		s.served <- s.http.Serve(tls.NewListener(sockio.CorkListener{Listener: sockio.Listener{Listener: l}, Pool: corkBuffers}, tc))
+		s.served <- s.http.Serve(tls.NewListener(sockio.CorkListener{Listener: sockio.Listener{Listener: l}, Pool: protocol.CorkBuffers}, tc))
 	}()
 	return s, nil
 }
 
 func newServer(cfg Config) *Server {
 	s := &Server{
-		cfg: cfg, seals: newSeals(cfg.Key), signers: sigv4.NewAuthenticator(cfg.Users, cfg.Region, service),
+		cfg: cfg, seals: newSeals(cfg.Key), signers: sigv4.NewAuthenticator(cfg.Users, cfg.Region, protocol.Service),
 		payloads: semaphore.NewWeighted(maxPayloads), commands: semaphore.NewWeighted(maxCommands),
 		guard: guard.New(cfg.Store, cfg.Users, cfg.Region, cfg.Clock, cfg.Logger), limits: qos.New(cfg.Store, cfg.Logger), metrics: newMetrics(),
 	}
@@ -117,7 +116,7 @@ func newServer(cfg Config) *Server {
 	protocols.SetHTTP1(true)
 	s.http = &http.Server{
 		Handler: cfg.Proxies.Handler(s.routes()), Protocols: protocols, MaxHeaderBytes: maxHTTPHeader,
-		ReadHeaderTimeout: headerTime, IdleTimeout: idleTime, ConnContext: withConn,
+		ReadHeaderTimeout: protocol.HeaderTime, IdleTimeout: protocol.IdleTime, ConnContext: withConn,
 		ErrorLog: slog.NewLogLogger(cfg.Logger.Handler(), slog.LevelDebug), // strangers can write into it
 	}
 	return s
@@ -147,13 +146,13 @@ func (s *Server) Close() error {
 // it is the session's.
 func (s *Server) routes() http.Handler {
 	m := http.NewServeMux()
-	ended := s.metrics.counted(pathSession)
-	m.HandleFunc("POST "+pathSession, func(w http.ResponseWriter, r *http.Request) {
+	ended := s.metrics.counted(protocol.PathSession)
+	m.HandleFunc("POST "+protocol.PathSession, func(w http.ResponseWriter, r *http.Request) {
 		s.answer(w, r, ended, s.signIn)
 	})
 	for path, serve := range map[string]func(context.Context, *call, *session) error{
-		pathDo: s.do, pathAsk: s.ask, pathPut: s.put, pathGet: s.get, pathName: s.name, pathReading: s.reading,
-		pathStandbys: s.standbys,
+		protocol.PathDo: s.do, protocol.PathAsk: s.ask, protocol.PathPut: s.put, protocol.PathGet: s.get, protocol.PathName: s.name, protocol.PathReading: s.reading,
+		protocol.PathStandbys: s.standbys,
 	} {
 		ended := s.metrics.counted(path)
 		m.HandleFunc("POST "+path, func(w http.ResponseWriter, r *http.Request) {

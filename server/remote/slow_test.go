@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/fileapi/guard"
+	"github.com/cairn-storage/cairn/remote/protocol"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
 )
@@ -66,7 +67,7 @@ func stalls(t *testing.T, begin func(c net.Conn, token string, p store.Placed)) 
 		synctest.Wait()
 		require.False(t, s.payloads.TryAcquire(1), "they take all the room there is")
 
-		time.Sleep(2*transferTime(store.MaxBlob) + time.Second)
+		time.Sleep(2*protocol.TransferTime(store.MaxBlob) + time.Second)
 		synctest.Wait()
 		require.True(t, s.payloads.TryAcquire(maxPayloads), "and are hung up on")
 		for _, near := range ends {
@@ -80,14 +81,14 @@ func stalls(t *testing.T, begin func(c net.Conn, token string, p store.Placed)) 
 
 func TestWhoSendsNothingIsHungUpOn(t *testing.T) {
 	stalls(t, func(c net.Conn, token string, _ store.Placed) {
-		fmt.Fprintf(c, "POST %s HTTP/1.1\r\nHost: x\r\nAuthorization: %s\r\nContent-Length: %d\r\n\r\n\x00\x00\x00\x00some", pathPut, token, headPrefix+store.MaxBlob)
+		fmt.Fprintf(c, "POST %s HTTP/1.1\r\nHost: x\r\nAuthorization: %s\r\nContent-Length: %d\r\n\r\n\x00\x00\x00\x00some", protocol.PathPut, token, protocol.HeadPrefix+store.MaxBlob)
 	})
 }
 
 func TestWhoTakesNothingIsHungUpOn(t *testing.T) {
 	stalls(t, func(c net.Conn, token string, p store.Placed) {
-		head, _ := encodeHead(getOf(p.Ref, 0, int(p.Len)))
-		fmt.Fprintf(c, "POST %s HTTP/1.1\r\nHost: x\r\nAuthorization: %s\r\nContent-Length: %d\r\n\r\n%s", pathGet, token, len(head), head)
+		head, _ := protocol.EncodeHead(protocol.GetOf(p.Ref, 0, int(p.Len)))
+		fmt.Fprintf(c, "POST %s HTTP/1.1\r\nHost: x\r\nAuthorization: %s\r\nContent-Length: %d\r\n\r\n%s", protocol.PathGet, token, len(head), head)
 	})
 }
 

@@ -13,6 +13,9 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/cairn-storage/cairn/fileapi/guard"
+	"github.com/cairn-storage/cairn/remote"
 )
 
 // A client that was given one node outlives it, at the nearest one that it can reach, and comes back.
@@ -39,16 +42,16 @@ func TestStandbys(t *testing.T) {
 			return <-served
 		}
 		synctest.Wait()
-		require.Equal(t, []string{"given:1", "near:1", "far:1"}, cl.nodes())
+		require.Equal(t, []string{"given:1", "near:1", "far:1"}, cl.Nodes())
 		require.Equal(t, "given:1", where())
 		dead.Store("given:1", true)
 		require.Equal(t, "near:1", where())
 		dead.Store("near:1", true)
 		require.Equal(t, "far:1", where())
-		time.Sleep(2 * returnEvery)
+		time.Sleep(2 * remote.ReturnEvery)
 		require.Equal(t, "far:1", where())
 		dead.Clear()
-		time.Sleep(2 * returnEvery)
+		time.Sleep(2 * remote.ReturnEvery)
 		require.Equal(t, "given:1", where())
 	})
 }
@@ -71,7 +74,7 @@ func TestStandbysAreKnownOnOpen(t *testing.T) {
 		}
 		cl := c.openPipes(networks, "given:1")
 		dead.Store("given:1", true)
-		require.Equal(t, []string{"given:1", "far:1"}, cl.nodes())
+		require.Equal(t, []string{"given:1", "far:1"}, cl.Nodes())
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		_, err := cl.Do(ctx, cl.NS(), []byte("k"), add("k"))
@@ -94,22 +97,23 @@ func servePipes(t *testing.T, cfg Config, before func()) *pipes {
 }
 
 // openPipes opens the filesystem "fs" at such nodes, beginning with the first.
-func (c *cluster) openPipes(networks map[string]*pipes, nodes ...string) *Client {
-	return c.openPipesWith(networks, ClientConfig{Nodes: nodes})
+func (c *cluster) openPipes(networks map[string]*pipes, nodes ...string) *remote.Client {
+	return c.openPipesWith(networks, remote.ClientConfig{Nodes: nodes})
 }
 
-func (c *cluster) openPipesWith(networks map[string]*pipes, cfg ClientConfig) *Client {
-	cfg.Region, cfg.Key, cfg.Filesystem = region, c.root, "fs"
-	trust := transport(c.print)
-	trust.DialContext = func(ctx context.Context, _, addr string) (net.Conn, error) {
+func (c *cluster) openPipesWith(networks map[string]*pipes, cfg remote.ClientConfig) *remote.Client {
+	cfg.Service = guard.Login{Region: region, Key: c.root}
+	cfg.CA = c.print
+	cfg.Filesystem = "fs"
+	cfg.InOrder = true
+	cfg.Dial = func(ctx context.Context, _, addr string) (net.Conn, error) {
 		if networks[addr] == nil {
 			return nil, errors.New("no route")
 		}
 		return networks[addr].dial(ctx, "", "")
 	}
-	cl := newClient(cfg, trust)
-	cl.at.Store(0)
-	require.NoError(c.t, cl.open(c.t.Context()))
+	cl, err := remote.Open(c.t.Context(), cfg)
+	require.NoError(c.t, err)
 	c.t.Cleanup(cl.Close)
 	return cl
 }
@@ -129,8 +133,8 @@ func TestAGivenStandbyOutlastsAllAddresses(t *testing.T) {
 				}
 			})
 		}
-		cl := c.openPipesWith(networks, ClientConfig{Nodes: []string{"given:1"}, Standbys: []string{"service:1"}})
-		time.Sleep(10 * returnEvery)
+		cl := c.openPipesWith(networks, remote.ClientConfig{Nodes: []string{"given:1"}, Standbys: []string{"service:1"}})
+		time.Sleep(10 * remote.ReturnEvery)
 		moved.Store(true)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()

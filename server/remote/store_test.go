@@ -12,6 +12,8 @@ import (
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/guard"
+	"github.com/cairn-storage/cairn/remote"
+	"github.com/cairn-storage/cairn/remote/protocol"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/storetest"
 )
@@ -22,7 +24,7 @@ import (
 func TestStore(t *testing.T) {
 	storetest.Run(t, func(t testing.TB, _ store.Machine) store.Store {
 		c, st := inMemory(t)
-		return &confined{Names: st, c: c, node: c.node(st).Addr(), clients: map[store.NS]*Client{}, blobs: map[store.BlobID]*Client{}}
+		return &confined{Names: st, c: c, node: c.node(st).Addr(), clients: map[store.NS]*remote.Client{}, blobs: map[store.BlobID]*remote.Client{}}
 	})
 }
 
@@ -32,12 +34,12 @@ type confined struct {
 	node string
 
 	mu      sync.Mutex
-	clients map[store.NS]*Client
-	blobs   map[store.BlobID]*Client // who put them
-	last    *Client
+	clients map[store.NS]*remote.Client
+	blobs   map[store.BlobID]*remote.Client // who put them
+	last    *remote.Client
 }
 
-func (x *confined) of(ns store.NS) *Client {
+func (x *confined) of(ns store.NS) *remote.Client {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.clients[ns] == nil {
@@ -173,11 +175,11 @@ func TestForgedTokens(t *testing.T) {
 
 func TestClientNumbers(t *testing.T) {
 	s := newSeals([32]byte{1})
-	n := s.clientNumber(1, [nonceSize]byte{1}, "alice")
-	require.Equal(t, n, s.clientNumber(1, [nonceSize]byte{1}, "alice"), "the same after a renewal")
+	n := s.clientNumber(1, [protocol.NonceSize]byte{1}, "alice")
+	require.Equal(t, n, s.clientNumber(1, [protocol.NonceSize]byte{1}, "alice"), "the same after a renewal")
 	require.EqualValues(t, 1, n>>62, "apart from the numbers of nodes")
 	for _, other := range []uint64{
-		s.clientNumber(2, [nonceSize]byte{1}, "alice"), s.clientNumber(1, [nonceSize]byte{2}, "alice"), s.clientNumber(1, [nonceSize]byte{1}, "bob"),
+		s.clientNumber(2, [protocol.NonceSize]byte{1}, "alice"), s.clientNumber(1, [protocol.NonceSize]byte{2}, "alice"), s.clientNumber(1, [protocol.NonceSize]byte{1}, "bob"),
 	} {
 		require.NotEqual(t, n, other)
 	}

@@ -15,8 +15,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/guard"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/node/local"
+	"github.com/cairn-storage/cairn/remote"
+	"github.com/cairn-storage/cairn/remote/protocol"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
 )
@@ -32,7 +35,7 @@ func (c *cluster) limited(name, mode string, rate float64) *catalog.Filesystem {
 
 var zeroes [store.MaxBlob]byte
 
-func write(ctx context.Context, cl *Client, n int) error {
+func write(ctx context.Context, cl *remote.Client, n int) error {
 	_, err := cl.Put(ctx, store.Owner{NS: cl.NS(), Key: machine.Root.Key()}, store.ClassStandard, zeroes[:n])
 	return err
 }
@@ -105,7 +108,7 @@ func TestWaitingForThroughput(t *testing.T) {
 		s, l := newServer(cfg), &pipes{make(chan net.Conn), make(chan struct{})}
 		serve, puts := s.http.Handler, atomic.Int64{}
 		s.http.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if r.URL.Path == pathPut {
+			if r.URL.Path == protocol.PathPut {
 				puts.Add(1)
 			}
 			serve.ServeHTTP(w, r)
@@ -113,11 +116,9 @@ func TestWaitingForThroughput(t *testing.T) {
 		go func() { _ = s.http.Serve(tls.NewListener(l, cfg.TLS)) }()
 		defer s.limits.Close()
 		defer s.http.Close()
-		open := func(name string) *Client {
-			trust := transport(c.print)
-			trust.DialContext = l.dial
-			cl := newClient(ClientConfig{Nodes: []string{"node:1"}, Region: region, Key: c.root, Filesystem: name}, trust)
-			require.NoError(t, cl.open(t.Context()))
+		open := func(name string) *remote.Client {
+			cl, err := remote.Open(t.Context(), remote.ClientConfig{Nodes: []string{"node:1"}, Service: guard.Login{Region: region, Key: c.root}, Filesystem: name, CA: c.print, Dial: l.dial})
+			require.NoError(t, err)
 			return cl
 		}
 		free := open("free")

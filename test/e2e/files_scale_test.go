@@ -21,10 +21,11 @@ import (
 
 	"github.com/cairn-storage/cairn/account/iam/sigv4"
 	"github.com/cairn-storage/cairn/chaos/testproc"
+	"github.com/cairn-storage/cairn/fileapi/guard"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/fileapi/mount"
 	"github.com/cairn-storage/cairn/internal/loadgen"
-	"github.com/cairn-storage/cairn/server/remote"
+	"github.com/cairn-storage/cairn/remote"
 )
 
 var (
@@ -149,8 +150,8 @@ func newSharedFS(t *testing.T, c *testproc.Cluster) sharedFS {
 	keys, err := c.Keys()
 	require.NoError(t, err)
 	return sharedFS{remote.ClientConfig{
-		Nodes: fs.Addresses, CA: ca, Region: fs.Region, Filesystem: filesystem,
-		Key: sigv4.AccessKey{ID: keys.AccessKey, Secret: keys.Secret},
+		Nodes: fs.Addresses, CA: ca, Filesystem: filesystem,
+		Service: guard.Login{Region: fs.Region, Key: sigv4.AccessKey{ID: keys.AccessKey, Secret: keys.Secret}},
 	}}
 }
 

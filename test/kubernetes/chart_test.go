@@ -18,9 +18,9 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/catrust"
 	"github.com/cairn-storage/cairn/internal/kube"
 	"github.com/cairn-storage/cairn/internal/version"
-	"github.com/cairn-storage/cairn/node/pki"
 )
 
 func TestChartVersion(t *testing.T) {
@@ -440,7 +440,7 @@ func (c *chartRelease) admin(secret string) *client.Client {
 	}
 	fingerprint, err := hex.DecodeString(string(c.secret("cairn-tokens")["CAIRN_ADMIN_FINGERPRINT"]))
 	require.NoError(c.t, err)
-	trust, key := pki.TrustCA(fingerprint), c.secret(secret)
+	trust, key := catrust.TrustCA(fingerprint), c.secret(secret)
 	trust.NextProtos = nil
 	api, err := client.New(client.Config{
 		Address: "https://" + ip + ":9001", HTTPClient: &http.Client{Transport: &http.Transport{TLSClientConfig: trust, DisableKeepAlives: true}},

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cairn-storage/cairn/blockapi/mapd"
 	"github.com/cairn-storage/cairn/blockapi/nbd"
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/internal/retry"
@@ -82,7 +83,7 @@ func runBenchBlock(ctx context.Context, g *global, o blockOptions) (err error) {
 	}
 	var secure *tls.Config
 	if u.Scheme == "nbds" {
-		secure, err = g.clientTLS(ctx, u.Hostname())
+		secure, err = mapd.ClientTLS(ctx, selectedCluster{g}, u.Hostname())
 		if err != nil {
 			return err
 		}
@@ -101,26 +102,6 @@ func runBenchBlock(ctx context.Context, g *global, o blockOptions) (err error) {
 		}
 	}
 	return b.report()
-}
-
-// clientTLS gets a certificate for the NBD server at host, as `cairn volume map` does.
-func (g *global) clientTLS(ctx context.Context, host string) (*tls.Config, error) {
-	api, err := g.client()
-	if err != nil {
-		return nil, err
-	}
-	endpoints, err := certificateEndpoints(ctx, api)
-	if err != nil {
-		return nil, err
-	}
-	cert := &mapCertificate{admin: g, endpoints: endpoints}
-	cert.allowToken(ctx, api.dir)
-	if err := cert.renew(ctx); err != nil {
-		return nil, err
-	}
-	secure := cert.config.Load()
-	secure.ServerName = host
-	return secure, nil
 }
 
 // makeVolume makes a volume that its type does not hold back.

@@ -13,6 +13,8 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
+
+	"github.com/cairn-storage/cairn/fileapi/mountd"
 )
 
 // startMount runs a command of this program that mounts something and stays, and returns
@@ -31,7 +33,7 @@ func (g *global) startMount(args ...string) (pid int, end func() error, err erro
 	if err := p.Start(); err != nil {
 		return 0, nil, err
 	}
-	var m mountResult
+	var m mountd.Result
 	if err := json.NewDecoder(out).Decode(&m); err != nil {
 		return 0, nil, fmt.Errorf("cairn %s: %w", args[0], errors.Join(err, p.Wait()))
 	}
@@ -67,7 +69,7 @@ func runLoopback(ctx context.Context, g *global, original, dir string) error {
 	unmount := func() { _ = unix.Unmount(dir, unix.MNT_DETACH) } // who uses it may go on
 	defer context.AfterFunc(ctx, unmount)()
 	if g.json {
-		err = json.NewEncoder(g.out).Encode(&mountResult{Event: "mounted", Filesystem: original, Dir: dir, PID: os.Getpid()})
+		err = json.NewEncoder(g.out).Encode(&mountd.Result{Event: "mounted", Filesystem: original, Dir: dir, PID: os.Getpid()})
 	} else {
 		_, err = fmt.Fprintf(g.out, "%s is mounted on %s; press Ctrl-C to unmount\n", original, dir)
 	}

@@ -8,11 +8,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/fileapi/mountd"
 )
 
 // bucketArg accepts a bucket as the aws CLI writes it, too.
 func bucketArg(arg string) string {
-	return strings.TrimSuffix(strings.TrimPrefix(arg, bucketScheme), "/")
+	return strings.TrimSuffix(strings.TrimPrefix(arg, mountd.BucketScheme), "/")
 }
 
 func newBucketCreateCommand(g *global) *cobra.Command {

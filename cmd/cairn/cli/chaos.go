@@ -15,6 +15,7 @@ import (
 	"github.com/cairn-storage/cairn/chaos"
 	"github.com/cairn-storage/cairn/chaos/nemesis"
 	"github.com/cairn-storage/cairn/chaos/sandbox"
+	"github.com/cairn-storage/cairn/internal/cmderr"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -40,7 +41,7 @@ collected.`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			if o.Nemeses, err = nemesis.Choose(names); err != nil {
-				return usageError{err}
+				return cmderr.Usage(err)
 			}
 			if len(names) == 0 || o.Duration < 0 || o.Hold <= 0 || o.Patience <= 0 {
 				return usagef("--nemeses must not be empty, --duration must not be negative, and --hold and --heal-timeout must be above 0")
@@ -90,7 +91,7 @@ func chaosBinary(flag, path string) (string, error) {
 // emptyChaosDir makes sure of an empty directory, and returns its absolute path.
 func emptyChaosDir(dir string) (string, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return "", usageError{err}
+		return "", cmderr.Usage(err)
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -127,7 +128,7 @@ func runChaos(ctx context.Context, g *global, o chaos.Options) error {
 	case err != nil: // not wrapped: the exit code of a node or a tool is not ours
 		return fmt.Errorf("chaos with seed %d: %v", o.Seed, err)
 	case !report.Passed:
-		return silentError{exitFailed}
+		return cmderr.Exit(exitFailed)
 	}
 	return nil
 }

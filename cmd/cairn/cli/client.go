@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/cmderr"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -136,18 +137,7 @@ func isUnreachable(err error) bool {
 // code that does not know the client. It returns other errors unchanged.
 func asStoreError(err error) error {
 	if e, ok := errors.AsType[*client.Error](err); ok && !errors.As(err, new(*store.Error)) {
-		return &saidError{text: err.Error(), kind: store.ErrKind(e.Kind)}
+		return &cmderr.Said{Text: err.Error(), Kind: store.ErrKind(e.Kind)}
 	}
 	return err
 }
-
-// saidError is an error that the server has worded in full.
-type saidError struct {
-	text string
-	kind store.ErrKind
-}
-
-func (e *saidError) Error() string { return e.text }
-
-// Unwrap gives the kind to [exitCode].
-func (e *saidError) Unwrap() error { return &store.Error{Kind: e.kind} }

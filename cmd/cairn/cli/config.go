@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cairn-storage/cairn/internal/cmderr"
 	"github.com/cairn-storage/cairn/node/config"
 )
 
@@ -64,7 +65,7 @@ func runConfigCheck(g *global, o *serverOptions) error {
 	if err := writeEither(g, result, text.String()); err != nil || result.OK {
 		return err
 	}
-	return silentError{exitUsage}
+	return cmderr.Exit(exitUsage)
 }
 
 // unreadableFiles reports the certificates and keys that a start would fail to load.

@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"cmp"
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/hex"
@@ -12,9 +14,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cairn-storage/cairn/account/iam/keysource"
+	"github.com/cairn-storage/cairn/account/iam/sigv4"
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/catrust"
+	"github.com/cairn-storage/cairn/internal/cmderr"
 	"github.com/cairn-storage/cairn/internal/durable"
-	"github.com/cairn-storage/cairn/node/pki"
 )
 
 // savedContext is how to reach a cluster, as `cairn login` saved it.
@@ -121,13 +126,13 @@ func (c *savedContext) tls() (*tls.Config, error) {
 		if err != nil || len(fingerprint) != 32 {
 			return nil, usagef("%q is not a fingerprint; `cairn ca show` prints it", c.Fingerprint)
 		}
-		config := pki.TrustCA(fingerprint)
+		config := catrust.TrustCA(fingerprint)
 		config.NextProtos = nil
 		return config, nil
 	case c.CA != "":
 		pool := x509.NewCertPool()
 		if !pool.AppendCertsFromPEM([]byte(c.CA)) {
-			return nil, usageError{errors.New("the CA's file holds no PEM certificate")}
+			return nil, cmderr.Usage(errors.New("the CA's file holds no PEM certificate"))
 		}
 		return &tls.Config{RootCAs: pool}, nil
 	}
@@ -148,4 +153,22 @@ func (c *savedContext) open(token string) (*cluster, error) {
 	}
 	api, err := newClient(cfg, config)
 	return &cluster{Client: api}, err
+}
+
+// key returns the context's credentials, and the region to sign for.
+func (c *savedContext) key(ctx context.Context, region string) (keysource.Source, string, error) {
+	if c.Profile != "" {
+		return keysource.Search{Profile: c.Profile, Region: region}.Find(ctx)
+	}
+	return sigv4.AccessKey{ID: c.AccessKey, Secret: c.Secret, Token: c.SessionToken}, cmp.Or(region, devRegion), nil
+}
+
+// savedLogin returns the context of `cairn login` that commands use, or nil.
+func (g *global) savedLogin() (*savedContext, error) {
+	cs, err := loadContexts()
+	if err != nil {
+		return nil, err
+	}
+	at, _ := g.locate(cs)
+	return cs.find(at), nil
 }

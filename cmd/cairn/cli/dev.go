@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cairn-storage/cairn/account/iam/keysource"
 	"github.com/cairn-storage/cairn/internal/obs"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/config"
@@ -30,7 +31,7 @@ type devOptions struct {
 }
 
 // devRegion is the region of a cluster that has none set.
-const devRegion = "us-east-1"
+const devRegion = keysource.DefaultRegion
 
 func newDevCommand(g *global) *cobra.Command {
 	o := devOptions{}

@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/cmderr"
 	"github.com/cairn-storage/cairn/node/local"
 	"github.com/cairn-storage/cairn/server"
 	"github.com/cairn-storage/cairn/server/gateway"
@@ -98,7 +99,7 @@ func runCommand(ctx context.Context, g *global, args []string, r *devRun) error 
 	c.WaitDelay = 10 * time.Second
 	if err := c.Start(); err != nil {
 		fmt.Fprintf(g.err, "cairn: start %s: %v\n", args[0], err)
-		return silentError{exitCommand}
+		return cmderr.Exit(exitCommand)
 	}
 	return passStatus(c.Wait())
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/cairn-storage/cairn/internal/cmderr"
 	"github.com/cairn-storage/cairn/node/config"
 )
 
@@ -54,7 +55,7 @@ func (o *devOptions) loadSettings(f *pflag.FlagSet, env []string, warnings io.Wr
 	src := config.Source{Defaults: devDefaults, File: o.file, Env: env, Flags: o.flags}
 	set, err := config.Load(src)
 	if err != nil {
-		return usageError{err}
+		return cmderr.Usage(err)
 	}
 	for _, path := range set.Given() {
 		if slices.Contains(perNodeSettings, path) {

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/cmderr"
 	"github.com/cairn-storage/cairn/internal/units"
 )
 
@@ -33,7 +34,7 @@ You can also add the disk to the configuration file and reload the node.`,
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			req.Node, req.Path = args[0], args[1]
 			if req.Bytes, err = units.ParseSize(cmp.Or(bytes, "0")); err != nil {
-				return usageError{err}
+				return cmderr.Usage(err)
 			}
 			api, err := g.client()
 			if err != nil {

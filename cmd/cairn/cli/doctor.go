@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/cmderr"
 )
 
 func newDoctorCommand(g *global) *cobra.Command {
@@ -45,7 +46,7 @@ func runDoctor(ctx context.Context, g *global) error {
 	}
 	for _, c := range checks {
 		if !c.OK && err == nil {
-			err = silentError{exitFailed}
+			err = cmderr.Exit(exitFailed)
 		}
 	}
 	return err

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cairn-storage/cairn/internal/cmderr"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -41,29 +42,17 @@ var exitTable = []struct {
 	{exitInterrupted, "interrupted"},
 }
 
-// usageError marks a mistake of the caller.
-type usageError struct{ err error }
-
-func (e usageError) Error() string { return e.err.Error() }
-func (e usageError) Unwrap() error { return e.err }
-
-func usagef(format string, args ...any) error { return usageError{fmt.Errorf(format, args...)} }
-
-// silentError ends with a code after everything was said.
-type silentError struct{ code int }
-
-func (e silentError) Error() string { return fmt.Sprintf("exit code %d", e.code) }
+func usagef(format string, args ...any) error { return cmderr.Usagef(format, args...) }
 
 // exitCode is the one place where an error becomes a code.
 func exitCode(err error) int {
-	var usage usageError
-	var silent silentError
+	var silent cmderr.Exit
 	switch {
 	case err == nil:
 		return exitOK
 	case errors.As(err, &silent):
-		return silent.code
-	case errors.As(err, &usage):
+		return int(silent)
+	case cmderr.IsUsage(err):
 		return exitUsage
 	case errors.Is(err, context.Canceled):
 		return exitInterrupted

@@ -13,6 +13,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/backup"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/fileapi/mount"
+	"github.com/cairn-storage/cairn/internal/cmderr"
 )
 
 type fsRestoreOptions struct {
@@ -83,7 +84,7 @@ func (o *fsRestoreOptions) run(ctx context.Context, name, path string) error {
 		fmt.Fprintln(o.err, "the deleting process is unknown, so the uncertain names may have been deleted before the removal began; check them, and delete those that do not belong (--at TIME needs no guess)")
 	}
 	if err == nil && len(r.Skipped)+len(r.Uncertain) > 0 {
-		return silentError{exitFailed}
+		return cmderr.Exit(exitFailed)
 	}
 	return err
 }

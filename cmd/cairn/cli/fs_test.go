@@ -14,12 +14,13 @@ import (
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/iam/sigv4"
 	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/fileapi/guard"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/pki"
+	"github.com/cairn-storage/cairn/remote"
 	"github.com/cairn-storage/cairn/server/admin"
 	"github.com/cairn-storage/cairn/server/gateway"
-	"github.com/cairn-storage/cairn/server/remote"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
 )
@@ -113,7 +114,7 @@ func mountAs(t *testing.T, files *gateway.Files, key sigv4.AccessKey, name, host
 	ctx := t.Context()
 	ca, err := hex.DecodeString(files.Fingerprint())
 	require.NoError(t, err)
-	st, err := remote.Open(ctx, remote.ClientConfig{Nodes: files.Addresses(ctx), CA: ca, Region: files.Region(), Key: key, Filesystem: name})
+	st, err := remote.Open(ctx, remote.ClientConfig{Nodes: files.Addresses(ctx), CA: ca, Service: guard.Login{Region: files.Region(), Key: key}, Filesystem: name})
 	require.NoError(t, err)
 	t.Cleanup(st.Close)
 	m := &mounted{rows: machine.NewClient(st, st.NS()), file: machine.Root}

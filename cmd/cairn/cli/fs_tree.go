@@ -13,12 +13,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cairn-storage/cairn/account/iam/sigv4"
+	"github.com/cairn-storage/cairn/account/iam/keysource"
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/fileapi/backup"
+	"github.com/cairn-storage/cairn/fileapi/guard"
 	"github.com/cairn-storage/cairn/fileapi/mount"
-	"github.com/cairn-storage/cairn/server/gateway"
-	"github.com/cairn-storage/cairn/server/remote"
+	"github.com/cairn-storage/cairn/fileapi/mountd"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -28,7 +28,7 @@ type treeWork struct {
 	*global
 	profile  string
 	api      *cluster
-	key      remote.KeySource
+	key      keysource.Source
 	progress backup.Progress
 }
 
@@ -43,12 +43,12 @@ func (w *treeWork) connect(ctx context.Context) (err error) {
 		return err
 	}
 	if w.profile == "" && w.api.dir != "" {
-		c, err := gateway.ReadCredentials(filepath.Join(w.api.dir, "credentials"))
-		if w.key = (sigv4.AccessKey{ID: c.AccessKey, Secret: c.Secret}); !errors.Is(err, os.ErrNotExist) {
+		w.key, err = keysource.ReadFile(filepath.Join(w.api.dir, keysource.FileName))
+		if !errors.Is(err, os.ErrNotExist) {
 			return err
 		}
 	}
-	w.key, _, err = (&mountFlags{profile: w.profile}).accessKey(ctx, "")
+	w.key, _, err = keysource.Search{Profile: w.profile}.Find(ctx)
 	return err
 }
 
@@ -58,26 +58,8 @@ func (w *treeWork) session(ctx context.Context, f *client.Filesystem, do func(*m
 	if err != nil {
 		return err
 	}
-	signIn, cancel := context.WithTimeout(ctx, signInTime)
-	defer cancel()
-	m := &mounted{log: slog.New(slog.NewTextHandler(w.err, nil))}
-	m.terms.Caching.WriteBehind = true // imports and clones sync before they report success
-	m.cluster, err = remote.Open(signIn, remote.ClientConfig{Nodes: f.Addresses, CA: ca, Region: f.Region, Key: w.key, Filesystem: f.Name})
-	if store.Is(err, store.KindDenied) {
-		err = fmt.Errorf("%w; use --cluster-profile to choose the access key", err)
-	}
-	if err != nil {
-		return err
-	}
-	if err := m.open(signIn); err != nil {
-		m.disconnect()
-		return err
-	}
-	defer func() { _ = m.close() }() // do has met any loss
-	if m.cluster.Grant().Squash {    // the attributes that only root sees would be left out unnoticed
-		return &store.Error{Op: "open filesystem", Kind: store.KindDenied, Resource: f.Name, Hint: "the filesystem's policy must grant ClientRootAccess to this access key"}
-	}
-	return do(m.fs)
+	t := &mountd.Target{Name: f.Name, Nodes: f.Addresses, CA: ca, Login: guard.Login{Region: f.Region, Key: w.key}}
+	return t.Session(ctx, slog.New(slog.NewTextHandler(w.err, nil)), do)
 }
 
 // atSnapshot runs do with the snapshot of a name. Without a name it takes one, which is called after
@@ -100,7 +82,7 @@ func (w *treeWork) atSnapshot(ctx context.Context, f *client.Filesystem, name, p
 		return err
 	}
 	defer func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), farewellTime)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), mountd.FarewellTime)
 		defer cancel()
 		if err := w.api.DeleteFilesystemSnapshot(ctx, f.ID, name); err != nil {
 			fmt.Fprintf(w.err, "a temporary snapshot may remain: %v; `cairn fs delete %s@%s` deletes it\n", err, f.Name, name)

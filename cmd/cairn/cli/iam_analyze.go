@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/cmderr"
 )
 
 func newAnalyzeCommand(g *global) *cobra.Command {
@@ -40,7 +41,7 @@ blocks it.`,
 				printFindings(g.out, r)
 			}
 			if err == nil && slices.ContainsFunc(r.Findings, func(f client.AccessFinding) bool { return f.BlockedBy == "" }) {
-				return silentError{exitFailed}
+				return cmderr.Exit(exitFailed)
 			}
 			return err
 		},
@@ -130,7 +131,7 @@ The exit code is 0 if the request would be allowed, and 6 if it would be denied.
 				printExplanation(g.out, e)
 			}
 			if err == nil && !e.Allowed {
-				return silentError{exitDenied}
+				return cmderr.Exit(exitDenied)
 			}
 			return err
 		},

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unsafe"
 
+	"github.com/cairn-storage/cairn/internal/cmderr"
 	"github.com/cairn-storage/cairn/node/config"
 )
 
@@ -26,7 +27,7 @@ func (g *global) readJoinToken(args []string, file string) (string, error) {
 	case len(args) == 0 && file == "":
 		token, err := config.ReadSecret(os.Getenv, config.JoinTokenEnv)
 		if err != nil {
-			return "", usageError{err}
+			return "", cmderr.Usage(err)
 		}
 		return token, nil
 	case file != "" && file != "-":

@@ -20,6 +20,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
 
+	"github.com/cairn-storage/cairn/account/iam/keysource"
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/store"
@@ -164,16 +165,16 @@ func (g *global) ask(answers *bufio.Reader, prompt string, secret bool) string {
 }
 
 func profileCredentials(profile string) (client.Credentials, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), signInTime)
+	ctx, cancel := context.WithTimeout(context.Background(), keysource.SignInTime)
 	defer cancel()
 	env, err := config.NewEnvConfig()
 	if err == nil {
-		err = checkProfile(ctx, &env, profile)
+		err = keysource.CheckProfile(ctx, &env, profile)
 	}
 	if err != nil {
 		return client.Credentials{}, err
 	}
-	c, err := loadCredentials(ctx, profile, cmp.Or(env.Region, devRegion))
+	c, err := keysource.Load(ctx, profile, cmp.Or(env.Region, devRegion))
 	return client.Credentials{AccessKeyID: c.AccessKeyID, SecretAccessKey: c.SecretAccessKey, SessionToken: c.SessionToken}, err
 }
 

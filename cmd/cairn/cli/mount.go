@@ -1,35 +1,30 @@
 package cli
 
 import (
-	"time"
+	"context"
+	"encoding/json"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cairn-storage/cairn/account/iam/keysource"
 	"github.com/cairn-storage/cairn/fileapi/fusefs"
+	"github.com/cairn-storage/cairn/fileapi/mountd"
 )
 
 // mountFlags are the flags of `cairn mount`. All of them can be options of mount(8).
 type mountFlags struct {
-	servers     []string
-	standbys    []string
+	mountd.Daemon
 	fingerprint string
-	accessPoint string
-	profile     string
-	region      string
 	cacheDir    string
 	cacheSize   string
 	fsGroup     string
 	strict      bool
 	writeBehind bool
-	readOnly    bool
-	nonempty    bool
 	foreground  bool
-	reconnect   bool
 	quiet       bool
 	remount     bool
-	wait        time.Duration
 	options     []string
-	kernel      []string // options that are the kernel's
 }
 
 func newMountCommand(g *global) *cobra.Command {
@@ -77,34 +72,67 @@ Every flag can be used as a mount option, and "cairn fs show" prints a complete 
 			if f.strict && f.writeBehind {
 				return usagef("--strict and --write-behind are mutually exclusive")
 			}
-			if f.wait <= 0 {
+			if f.Wait <= 0 {
 				return usagef("--wait must be positive")
 			}
 			if f.remount {
-				return fusefs.Remount(args[1], fusefs.Options{ReadOnly: f.readOnly, Flags: f.kernel})
+				return fusefs.Remount(args[1], fusefs.Options{ReadOnly: f.ReadOnly, Flags: f.Kernel})
 			}
-			if f.foreground {
-				return g.mountForeground(c.Context(), &f, args[0], args[1])
-			}
-			return g.mountBehind(c.Context(), args[1], f.quiet)
+			return g.mount(c.Context(), &f, args[0], args[1])
 		},
 	}
-	c.Flags().StringSliceVar(&f.servers, "server", nil, "node as HOST:PORT, repeatable; for a bucket, the S3 URL (default from the admin API)")
-	c.Flags().StringSliceVar(&f.standbys, "standby", nil, "further address of a filesystem's nodes, such as a load balancer, for when the nodes have moved (default none)")
+	c.Flags().StringSliceVar(&f.Servers, "server", nil, "node as HOST:PORT, repeatable; for a bucket, the S3 URL (default from the admin API)")
+	c.Flags().StringSliceVar(&f.Standbys, "standby", nil, "further address of a filesystem's nodes, such as a load balancer, for when the nodes have moved (default none)")
 	c.Flags().StringVar(&f.fingerprint, "fingerprint", "", "fingerprint of the cluster's CA (required with --server for a filesystem)")
-	c.Flags().StringVar(&f.accessPoint, "accesspoint", "", "ID of an access point to mount through (default none)")
-	c.Flags().StringVar(&f.profile, "profile", "", "AWS profile (default the environment, the cluster's directory, then the default profile)")
-	c.Flags().StringVar(&f.region, "region", "", "region of the cluster, with --server (default $AWS_REGION, then "+devRegion+")")
+	c.Flags().StringVar(&f.AccessPoint, "accesspoint", "", "ID of an access point to mount through (default none)")
+	c.Flags().StringVar(&f.Profile, "profile", "", "AWS profile (default the environment, the cluster's directory, then the default profile)")
+	c.Flags().StringVar(&f.Region, "region", "", "region of the cluster, with --server (default $AWS_REGION, then "+devRegion+")")
 	c.Flags().StringVar(&f.cacheDir, "cache-dir", "", "local directory for a persistent read cache (default no disk cache)")
 	c.Flags().StringVar(&f.cacheSize, "cache-size", "", "maximum size of the disk cache (default "+defaultCacheSize+")")
 	c.Flags().StringVar(&f.fsGroup, "fs-group", "", "group ID that may read and write all files of a bucket, without changing any object (default none)")
 	c.Flags().BoolVar(&f.strict, "strict", false, "make every write durable before it returns; slower")
 	c.Flags().BoolVar(&f.writeBehind, "write-behind", false, "return from close and directory operations before they commit; a crash or partition can lose them")
-	c.Flags().BoolVar(&f.readOnly, "read-only", false, "mount read-only")
-	c.Flags().BoolVar(&f.nonempty, "nonempty", false, "allow mounting over a non-empty directory")
-	c.Flags().BoolVar(&f.reconnect, "reconnect", false, "take over an existing mount without interrupting applications")
+	c.Flags().BoolVar(&f.ReadOnly, "read-only", false, "mount read-only")
+	c.Flags().BoolVar(&f.Nonempty, "nonempty", false, "allow mounting over a non-empty directory")
+	c.Flags().BoolVar(&f.Reconnect, "reconnect", false, "take over an existing mount without interrupting applications")
 	c.Flags().BoolVar(&f.foreground, "foreground", false, "run in the foreground and log to standard error; Ctrl-C unmounts")
-	c.Flags().DurationVar(&f.wait, "wait", signInTime, "how long to wait for the nodes of a filesystem to respond")
+	c.Flags().DurationVar(&f.Wait, "wait", keysource.SignInTime, "how long to wait for the nodes of a filesystem to respond")
 	c.Flags().StringSliceVarP(&f.options, "options", "o", nil, "mount(8) options and any of these flags, such as ro,noexec,profile=alice (default none)")
 	return c
+}
+
+func (g *global) mount(ctx context.Context, f *mountFlags, source, dir string) error {
+	if err := f.checkSource(source); err != nil {
+		return err
+	}
+	f.Source, f.Dir, f.Args = source, dir, g.args
+	f.Stdin, f.Stdout, f.Stderr = g.in, g.out, g.err
+	f.FindFilesystem = func(ctx context.Context, name string) (*mountd.Target, error) { return g.mountTarget(ctx, f, name) }
+	f.FindS3 = g.findS3
+	f.Mounted = g.sayMounted
+	if f.foreground {
+		err := f.Run(ctx)
+		g.err = f.Stderr // the error goes to the mount's log too
+		return err
+	}
+	m, err := f.Background(ctx)
+	if err != nil || f.quiet {
+		return err
+	}
+	return g.sayMounted(m)
+}
+
+func (g *global) sayMounted(m *mountd.Result) error {
+	if g.json && m.Event != "" {
+		return json.NewEncoder(g.out).Encode(m)
+	}
+	if g.json {
+		return writeJSON(g.out, m)
+	}
+	text := fmt.Sprintf("mounted %s on %s; unmount it with `cairn umount %s`", m.Filesystem, m.Dir, m.Dir)
+	if m.Log != "" {
+		text += "; log: " + m.Log
+	}
+	_, err := fmt.Fprintln(g.out, text)
+	return err
 }

@@ -1,51 +1,48 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"encoding/hex"
 
-	"github.com/cairn-storage/cairn/account/iam/sigv4"
-	"github.com/cairn-storage/cairn/server/remote"
+	"github.com/cairn-storage/cairn/account/iam/keysource"
+	"github.com/cairn-storage/cairn/fileapi/mountd"
 )
 
-// mountConfig finds the cluster and the access key.
-func (g *global) mountConfig(ctx context.Context, f *mountFlags, name string) (cfg remote.ClientConfig, login mountLogin, err error) {
-	dir := "" // of the cluster
-	cfg = remote.ClientConfig{Nodes: f.servers, Standbys: f.standbys, Filesystem: name, AccessPoint: f.accessPoint}
+// mountTarget finds the cluster and the access key.
+func (g *global) mountTarget(ctx context.Context, f *mountFlags, name string) (t *mountd.Target, err error) {
+	t = &mountd.Target{Name: name, Nodes: f.Servers}
 	fingerprint := f.fingerprint
-	if len(f.servers) == 0 {
+	if len(f.Servers) == 0 {
 		api, err := g.client()
 		if err != nil {
-			return cfg, login, err
+			return nil, err
 		}
 		x, err := g.getFilesystem(ctx, name)
 		if err != nil {
-			return cfg, login, err
+			return nil, err
 		}
-		cfg.Nodes, cfg.Filesystem, f.region, fingerprint, dir = x.Addresses, x.Name, x.Region, x.Fingerprint, api.dir
+		t.Nodes, t.Name, f.Region, fingerprint, t.ClusterDir = x.Addresses, x.Name, x.Region, x.Fingerprint, api.dir
 	}
-	if cfg.CA, err = hex.DecodeString(fingerprint); err != nil || len(cfg.CA) == 0 {
-		return cfg, login, usagef("%q is not a fingerprint: `cairn fs show %s` prints it", fingerprint, name)
+	if t.CA, err = hex.DecodeString(fingerprint); err != nil || len(t.CA) == 0 {
+		return nil, usagef("%q is not a fingerprint: `cairn fs show %s` prints it", fingerprint, name)
 	}
-	cfg.Key, cfg.Region, err = f.accessKey(ctx, dir)
-	if exitCode(err) == exitUsage && len(f.servers) == 0 && f.profile == "" {
-		cfg.Key, cfg.Region, err = g.loginKey(ctx, f.region, err)
+	t.Key, t.Region, err = keysource.Search{Profile: f.Profile, Region: f.Region, Dir: t.ClusterDir}.Find(ctx)
+	if exitCode(err) == exitUsage && len(f.Servers) == 0 && f.Profile == "" {
+		if saved, _ := g.savedLogin(); saved != nil {
+			t.Key, t.Region, err = saved.key(ctx, f.Region)
+		}
 	}
-	if err == nil {
-		login, err = loginOf(ctx, cfg.Key, cfg.Region, dir)
-	}
-	return cfg, login, err
+	return t, err
 }
 
-// loginKey returns the credentials that `cairn login` saved, or else the error none.
-func (g *global) loginKey(ctx context.Context, region string, none error) (remote.KeySource, string, error) {
-	saved, err := g.savedLogin()
-	switch {
-	case err != nil || saved == nil:
-		return nil, "", none
-	case saved.Profile != "":
-		return (&mountFlags{profile: saved.Profile, region: region}).accessKey(ctx, "")
+// findS3 returns the cluster's S3 endpoint and its directory.
+func (g *global) findS3() (endpoint, dir string, err error) {
+	api, err := g.client()
+	if err != nil {
+		return "", "", usagef("the S3 endpoint is unknown: use --server or set AWS_ENDPOINT_URL; or %w", err)
 	}
-	return sigv4.AccessKey{ID: saved.AccessKey, Secret: saved.Secret, Token: saved.SessionToken}, cmp.Or(region, devRegion), nil
+	if api.s3 == "" {
+		return "", "", usagef("the S3 endpoint is unknown: use --server or set AWS_ENDPOINT_URL")
+	}
+	return api.s3, api.dir, nil
 }

@@ -1,13 +1,17 @@
 package cli
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/fileapi/mountd"
 )
 
 var (
@@ -32,15 +36,15 @@ func (f *mountFlags) takeOptions(c *cobra.Command) error {
 		name, value, hasValue := strings.Cut(o, "=")
 		switch flag := c.Flags().Lookup(name); {
 		case o == "ro":
-			f.readOnly = true
+			f.ReadOnly = true
 		case o == quiet:
 			f.quiet = true
 		case slices.Contains(kernelOptions, o):
-			f.kernel = append(f.kernel, o)
+			f.Kernel = append(f.Kernel, o)
 		case f.remount: // mount(8) repeats what /proc/mounts has, also what is not to be changed
 		case o == "allow_other":
 			if os.Geteuid() != 0 { // root always mounts for all users
-				f.kernel = append(f.kernel, o)
+				f.Kernel = append(f.Kernel, o)
 			}
 		case o == "sync":
 			f.strict = true
@@ -89,4 +93,53 @@ func typedSource(source string) string {
 		return filepath.Base(source)
 	}
 	return source
+}
+
+const (
+	defaultCacheSize = "10GiB"
+	minCacheSize     = 64 << 20
+)
+
+// caching returns what the flags say that a mount keeps on its machine.
+func (f *mountFlags) caching() (c mountd.Caching, err error) {
+	c.Strict, c.WriteBehind = f.strict, f.writeBehind
+	if f.cacheDir == "" {
+		if f.cacheSize != "" {
+			err = usagef("--cache-size requires --cache-dir")
+		}
+		return c, err
+	}
+	if c.Bytes, err = parseBytes(cmp.Or(f.cacheSize, defaultCacheSize)); err != nil {
+		return c, err
+	}
+	if c.Bytes < minCacheSize {
+		return c, usagef("--cache-size must be at least 64MiB")
+	}
+	c.Dir, err = filepath.Abs(f.cacheDir)
+	return c, err
+}
+
+// checkSource rejects the flags that do not apply to a source, and parses those that do.
+func (f *mountFlags) checkSource(source string) (err error) {
+	if strings.HasPrefix(source, mountd.BucketScheme) {
+		if f.fingerprint != "" || f.AccessPoint != "" || f.Reconnect || f.strict || f.writeBehind || f.cacheDir != "" || f.cacheSize != "" || len(f.Servers) > 1 {
+			return usagef("--fingerprint, --accesspoint, --reconnect, --strict, --write-behind, a cache and multiple --server flags apply only to filesystems, but %s is a bucket", source)
+		}
+		if f.fsGroup != "" {
+			gid, err := strconv.ParseUint(f.fsGroup, 10, 32)
+			if err != nil {
+				return usagef("--fs-group must be a numeric group ID, not %q", f.fsGroup)
+			}
+			f.Group = new(uint32(gid))
+		}
+		return nil
+	}
+	if f.fsGroup != "" {
+		return usagef("--fs-group applies only to buckets, but %s is a filesystem; use chgrp", source)
+	}
+	if strings.HasPrefix(source, "/") {
+		return usagef("%s is a path, not a filesystem; the filesystem comes first, and in /etc/fstab it is written NAME:/", source)
+	}
+	f.Caching, err = f.caching()
+	return err
 }

@@ -26,8 +26,8 @@ func TestCalledByMount(t *testing.T) {
 		require.NoError(t, c.ParseFlags(args[1:]))
 		require.NoError(t, f.takeOptions(c))
 		require.Equal(t, test.args, c.Flags().Args())
-		require.Equal(t, test.kernel, f.kernel)
+		require.Equal(t, test.kernel, f.Kernel)
 		require.Equal(t, test.called[0] != "cairn", f.quiet)
-		require.Equal(t, slices.Contains(test.called, "ro,remount,user_id=0"), f.remount && f.readOnly)
+		require.Equal(t, slices.Contains(test.called, "ro,remount,user_id=0"), f.remount && f.ReadOnly)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/blockapi/mapd"
 	"github.com/cairn-storage/cairn/client"
 )
 
@@ -17,7 +18,7 @@ func TestMapBlamesNBDTLSOnlyWithoutIt(t *testing.T) {
 		g := &global{}
 		g.out = io.Discard
 		g.err = &warning
-		require.NoError(t, g.printMapping(&mapping{mapState: mapState{Nodes: []string{"a1:10809"}, TLS: secure}}))
+		require.NoError(t, g.printMapping(&mapd.Mapping{Record: mapd.Record{Nodes: []string{"a1:10809"}, TLS: secure}}))
 		require.Contains(t, warning.String(), "only the address a1:10809")
 		require.Equal(t, !secure, strings.Contains(warning.String(), "without nbd_tls"))
 	}

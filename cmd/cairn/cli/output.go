@@ -11,6 +11,8 @@ import (
 	"unicode"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/cairn-storage/cairn/internal/cmderr"
 )
 
 // textBuffer collects text.
@@ -35,7 +37,7 @@ func plain(s string) string {
 }
 
 func isSilent(err error) bool {
-	var s silentError
+	var s cmderr.Exit
 	return errors.As(err, &s)
 }
 
@@ -44,7 +46,7 @@ func isSilent(err error) bool {
 func passStatus(err error) error {
 	var ran *exec.ExitError
 	if errors.As(err, &ran) {
-		return silentError{commandStatus(ran)}
+		return cmderr.Exit(commandStatus(ran))
 	}
 	return err
 }

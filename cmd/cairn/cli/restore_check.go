@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/cmderr"
 )
 
 func newRestoreCheckCommand(g *global) *cobra.Command {
@@ -45,7 +46,7 @@ func runRestoreCheck(ctx context.Context, g *global) error {
 	if err := g.result(c, renderCheck(c)); err != nil || len(c.Dangling) == 0 {
 		return err
 	}
-	return silentError{exitFailed}
+	return cmderr.Exit(exitFailed)
 }
 
 func renderCheck(c *client.RestoreCheck) string {

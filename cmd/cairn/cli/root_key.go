@@ -5,6 +5,7 @@ import (
 	"os"
 
 	"github.com/cairn-storage/cairn/account/kms/rootkey"
+	"github.com/cairn-storage/cairn/internal/cmderr"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/server/gateway"
 )
@@ -43,7 +44,7 @@ func rootKeysOf(e config.Encryption) (ring rootkey.Ring, err error) {
 // rootAccessKey returns the access key that the environment gives the root account, if any.
 func rootAccessKey() (c gateway.Credentials, err error) {
 	if c.AccessKey, c.Secret, err = config.RootAccessKey(os.Getenv); err != nil {
-		return c, usageError{err}
+		return c, cmderr.Usage(err)
 	}
 	return c, nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/cmderr"
 	"github.com/cairn-storage/cairn/internal/retry"
 )
 
@@ -82,7 +83,7 @@ func runScrubSpeed(ctx context.Context, g *global, args []string, full, wait boo
 	for _, a := range answers {
 		if a.Error != "" {
 			fmt.Fprintf(g.err, "cairn: disk %d was skipped: %s\n", a.Disk, a.Error)
-			missed = silentError{exitUnavailable}
+			missed = cmderr.Exit(exitUnavailable)
 		}
 	}
 	if err := runScrub(ctx, g, req.Disks, wait); err != nil {
@@ -169,9 +170,9 @@ func scrubOutcome(all []client.DiskScrub) (err error) {
 	for _, s := range all {
 		switch {
 		case s.BadShards > 0, s.Journal != nil && s.Journal.Damaged > 0:
-			return silentError{exitFailed}
+			return cmderr.Exit(exitFailed)
 		case s.State == client.ScrubUnknown, s.State == client.ScrubBlocked, s.Comparison.Blocker != "", s.Journal != nil && s.Journal.Blocker != "":
-			err = silentError{exitUnavailable}
+			err = cmderr.Exit(exitUnavailable)
 		}
 	}
 	return err

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/cmderr"
 )
 
 func runMetadataScrub(ctx context.Context, g *global, wait bool) error {
@@ -45,9 +46,9 @@ func metadataScrubOutcome(groups []client.MetadataScrub) (err error) {
 		leftOut := slices.ContainsFunc(s.Replicas, func(r client.ReplicaScrub) bool { return r.State == "left-out" })
 		switch {
 		case damagedReplicas(s) > 0:
-			return silentError{exitFailed}
+			return cmderr.Exit(exitFailed)
 		case leftOut, s.State == client.ScrubUnknown, s.State == client.ScrubBlocked:
-			err = silentError{exitUnavailable}
+			err = cmderr.Exit(exitUnavailable)
 		}
 	}
 	return err

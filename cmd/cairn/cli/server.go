@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/cairn-storage/cairn/internal/cmderr"
 	"github.com/cairn-storage/cairn/internal/kube"
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node"
@@ -151,7 +152,7 @@ func (o *serverOptions) load(warnings io.Writer) (*config.Config, error) {
 		fmt.Fprintf(warnings, "cairn: %v\n", p)
 	}
 	if err := problems.Err(); err != nil {
-		return nil, usageError{err}
+		return nil, cmderr.Usage(err)
 	}
 	cfg.MaxVersion = min(version.Cluster(o.testMaxVersion), version.Max)
 	node.CompleteConfig(cfg)

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/cmderr"
 )
 
 // targetAccount is the flag --account of the commands about targets.
@@ -80,7 +81,7 @@ func readTargetFiles(s *client.CreateTargetRequest, stdin io.Reader, secrets, ca
 	var b []byte
 	if ca != "" {
 		if b, err = os.ReadFile(ca); err != nil {
-			return usageError{err}
+			return cmderr.Usage(err)
 		}
 		s.CA = string(b)
 	}
@@ -93,7 +94,7 @@ func readTargetFiles(s *client.CreateTargetRequest, stdin io.Reader, secrets, ca
 		b, err = os.ReadFile(secrets)
 	}
 	if err != nil {
-		return usageError{err}
+		return cmderr.Usage(err)
 	}
 	if len(b) > maxSecrets {
 		return usagef("the secrets file is larger than %d bytes; is it the right file?", maxSecrets)

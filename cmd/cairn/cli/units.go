@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/cairn-storage/cairn/internal/cmderr"
 	"github.com/cairn-storage/cairn/internal/units"
 )
 
@@ -46,7 +47,7 @@ const bareGiBLimit = 1 << 22
 func parseBytes(s string) (int64, error) {
 	n, err := units.ParseSize(s)
 	if err != nil {
-		return 0, usageError{err}
+		return 0, cmderr.Usage(err)
 	}
 	if _, err := strconv.ParseUint(strings.TrimSpace(s), 10, 64); err == nil && n < bareGiBLimit {
 		n <<= 30

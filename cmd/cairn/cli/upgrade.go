@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/cmderr"
 	"github.com/cairn-storage/cairn/internal/retry"
 )
 
@@ -101,7 +102,7 @@ reserves nothing, so stop nodes from one place at a time.`,
 			if err := writeEither(g, check, text); err != nil || check.OK {
 				return err
 			}
-			return silentError{exitFailed}
+			return cmderr.Exit(exitFailed)
 		},
 	}
 	c.Flags().BoolVar(&wait, "wait", false, "wait until the node can stop")

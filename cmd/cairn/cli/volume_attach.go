@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/cairn-storage/cairn/blockapi/mapd"
 )
 
 func newVolumeAttachCommand(g *global) *cobra.Command {
@@ -64,7 +66,7 @@ const certificates = "/etc/pki/libnbd"
 func attachLines(uri, dir string) (*clientLines, error) {
 	u, err := url.Parse(uri)
 	if err != nil || uri == "" {
-		return nil, noNBD()
+		return nil, mapd.NoNBD()
 	}
 	name := strings.TrimPrefix(u.Path, "/")
 	var disk, object, drive string // what TLS adds

@@ -9,12 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cairn-storage/cairn/client"
-	"github.com/cairn-storage/cairn/store"
 )
-
-func noNBD() error {
-	return &store.Error{Op: "find the NBD address", Kind: store.KindUnavailable, Hint: "this node does not serve NBD; start it with --nbd"}
-}
 
 // modifyVolume changes a volume and tells what it is then.
 func (g *global) modifyVolume(c *cobra.Command, name string, update client.VolumeUpdate) (*client.Volume, error) {

@@ -1,35 +1,22 @@
 package cli
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"os"
 	"strings"
-	"syscall"
 	"text/tabwriter"
-	"time"
 	"unicode"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cairn-storage/cairn/blockapi/blockdev"
+	"github.com/cairn-storage/cairn/blockapi/mapd"
 	"github.com/cairn-storage/cairn/csi"
-	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
-// mapOptions are the argument and the flags of `cairn volume map`.
-type mapOptions struct {
-	name, host string // VOLUME[@SNAPSHOT] and HOST
-
-	server, profile, certificates, driver string
-	nodes                                 []string
-	readOnly, foreground, wait            bool
-}
-
 func newVolumeMapCommand(g *global) *cobra.Command {
-	var o mapOptions
+	o := mapd.Daemon{Args: g.args, Stdout: g.out, Stderr: g.err, Cluster: selectedCluster{g}, Mapped: g.printMapping}
 	c := &cobra.Command{
 		Use: "map VOLUME[@SNAPSHOT][:HOST]", Short: "Make a volume a block device of this host",
 		Long: `Make a volume a block device of this host, at /dev/disk/by-id/cairn-VOLUME. This
@@ -52,39 +39,36 @@ To map a volume at boot, use the systemd unit cairn-volume@VOLUME.service.`,
 		Example: "  cairn volume map db && mkfs.ext4 /dev/disk/by-id/cairn-db\n  cairn volume map db@before-upgrade --server https://cairn.example:9000",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) (err error) {
-			if o.name, o.host, err = parseMapName(args[0]); err != nil {
+			if o.Name, o.Host, err = parseMapName(args[0]); err != nil {
 				return err
 			}
-			if csi.IsIncarnation(o.host) && os.Getenv(csi.DriverVariable) == "" {
-				return usagef("only the CSI driver maps a volume as %s; stop the pods that use it, or see docs/operate/kubernetes.md if their node is lost", o.host)
+			if csi.IsIncarnation(o.Host) && os.Getenv(csi.DriverVariable) == "" {
+				return usagef("only the CSI driver maps a volume as %s; stop the pods that use it, or see docs/operate/kubernetes.md if their node is lost", o.Host)
 			}
-			if d := blockdev.Driver(o.driver); d != blockdev.Auto && d != blockdev.NBD && d != blockdev.Loop {
-				return usagef("--driver must be auto, nbd or loop, not %q", o.driver)
+			if d := blockdev.Driver(o.Driver); d != blockdev.Auto && d != blockdev.NBD && d != blockdev.Loop {
+				return usagef("--driver must be auto, nbd or loop, not %q", o.Driver)
 			}
-			if err := needRoot("map " + o.name); err != nil {
+			if err := needRoot("map " + o.Name); err != nil {
 				return err
 			}
-			if err := checkNotOfDriver("map", o.name); err != nil {
+			if err := checkNotOfDriver("map", o.Name); err != nil {
 				return err
 			}
-			switch role := os.Getenv(mapRoleVariable); {
-			case role == mapWorker || role == mapSuccessor:
-				return g.serveMapping(c.Context(), &o, role == mapSuccessor)
-			case role == mapSupervisor || o.foreground:
-				return g.superviseMapping(c.Context(), &o, role == mapSupervisor)
+			if saved, _ := g.savedLogin(); saved != nil { // a worker reports the error
+				_ = os.Setenv("CAIRN_ADMIN", saved.Name) // `cairn context use` must not move the mapping
 			}
-			return g.mapInBackground(c.Context(), &o)
+			return o.Run(c.Context())
 		},
 	}
 	f := c.Flags()
-	f.BoolVar(&o.readOnly, "read-only", false, "make the device read-only")
-	f.StringVar(&o.server, "server", "", "endpoint of the S3 and EC2 APIs, instead of the admin API (default $AWS_ENDPOINT_URL, then the profile's)")
-	f.StringVar(&o.profile, "profile", "", "AWS profile (default as for the AWS CLI)")
-	f.StringSliceVar(&o.nodes, "node", nil, "NBD address of a node as HOST[:PORT], instead of the admin API; repeatable (default from the cluster)")
-	f.StringVar(&o.certificates, "certificates", "", "directory with client-cert.pem, client-key.pem and ca-cert.pem (default a certificate from the cluster)")
-	f.StringVar(&o.driver, "driver", string(blockdev.Auto), "kernel driver: auto, nbd or loop")
-	f.BoolVar(&o.wait, "wait", false, "wait for a cluster that cannot be reached, instead of failing")
-	f.BoolVar(&o.foreground, "foreground", false, "stay in the foreground; SIGTERM unmaps the volume once it is not in use")
+	f.BoolVar(&o.ReadOnly, "read-only", false, "make the device read-only")
+	f.StringVar(&o.Server, "server", "", "endpoint of the S3 and EC2 APIs, instead of the admin API (default $AWS_ENDPOINT_URL, then the profile's)")
+	f.StringVar(&o.Profile, "profile", "", "AWS profile (default as for the AWS CLI)")
+	f.StringSliceVar(&o.Nodes, "node", nil, "NBD address of a node as HOST[:PORT], instead of the admin API; repeatable (default from the cluster)")
+	f.StringVar(&o.Certificates, "certificates", "", "directory with client-cert.pem, client-key.pem and ca-cert.pem (default a certificate from the cluster)")
+	f.StringVar(&o.Driver, "driver", string(blockdev.Auto), "kernel driver: auto, nbd or loop")
+	f.BoolVar(&o.Wait, "wait", false, "wait for a cluster that cannot be reached, instead of failing")
+	f.BoolVar(&o.Foreground, "foreground", false, "stay in the foreground; SIGTERM unmaps the volume once it is not in use")
 	return c
 }
 
@@ -105,7 +89,7 @@ func parseMapName(arg string) (name, host string, err error) {
 // A pod's raw device need not be open, and would lead to the next volume that gets its number.
 func checkNotOfDriver(op, name string) error {
 	d, exists := blockdev.Find(name)
-	if !exists || !csi.IsIncarnation(readMapState(name).Host) || os.Getenv(csi.DriverVariable) != "" {
+	if !exists || !csi.IsIncarnation(mapd.ReadRecord(name).Host) || os.Getenv(csi.DriverVariable) != "" {
 		return nil
 	}
 	return &store.Error{Op: op, Resource: name, Kind: store.KindConflict, Err: fmt.Errorf("pods use it on this host, at %s", d.Path), Hint: "stop them first"}
@@ -118,7 +102,7 @@ func needRoot(op string) error {
 	return nil
 }
 
-func (g *global) printMapping(m *mapping) error {
+func (g *global) printMapping(m *mapd.Mapping) error {
 	if g.json {
 		return writeJSON(g.out, m)
 	}
@@ -150,9 +134,9 @@ func newVolumeMappedCommand(g *global) *cobra.Command {
 or stopped if the device's process has died. "cairn volume map" starts it again.`,
 		Example: "  cairn volume mapped", Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			all := []*mapping{}
+			all := []*mapd.Mapping{}
 			for _, d := range blockdev.List() {
-				all = append(all, mappingOf(d))
+				all = append(all, mapd.Describe(d))
 			}
 			if g.json {
 				return writeJSON(g.out, all)
@@ -184,7 +168,7 @@ mounted or open. It does not need the cluster.`,
 				}
 			}
 			if _, _, err := parseMapName(name); err != nil {
-				return notMapped(name)
+				return mapd.NotMapped(name)
 			}
 			if err := needRoot("unmap " + name); err != nil {
 				return err
@@ -192,7 +176,7 @@ mounted or open. It does not need the cluster.`,
 			if err := checkNotOfDriver("unmap", name); err != nil && !force {
 				return err
 			}
-			if err := unmapVolume(c.Context(), name, force); err != nil {
+			if err := mapd.Unmap(c.Context(), name, force); err != nil {
 				return err
 			}
 			return g.result(okResult, "unmapped "+name)
@@ -200,55 +184,4 @@ mounted or open. It does not need the cluster.`,
 	}
 	c.Flags().BoolVar(&force, "force", false, "unmap a device that is in use; its I/O fails and unwritten data is lost")
 	return c
-}
-
-func notMapped(name string) error {
-	return &store.Error{Op: "unmap", Resource: name, Kind: store.KindNotFound, Hint: "`cairn volume mapped` lists the volumes that are mapped on this host"}
-}
-
-// unmapVolume removes a device and waits until its processes have ended.
-func unmapVolume(ctx context.Context, name string, force bool) error {
-	d, exists := blockdev.Find(name)
-	pid, running := mappingOwner(name)
-	if !exists && !running {
-		return errors.Join(notMapped(name), forgetMapping(name))
-	}
-	signal := syscall.SIGKILL // fails the requests of a loop device
-	if !force {
-		signal = syscall.SIGTERM
-	}
-	if exists && !force {
-		if err := awaitUnused(ctx, d); err != nil {
-			return err
-		}
-	}
-	if pid > 0 { // 0: it is in another PID namespace, and ends with its device
-		_ = syscall.Kill(pid, signal) // it may just have ended
-	}
-	if exists && (force || pid == 0) {
-		if err := d.Remove(); err != nil {
-			return err
-		}
-	}
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
-	defer cancel()
-	for ; running; _, running = mappingOwner(name) {
-		if retry.Sleep(ctx, 20*time.Millisecond) != nil {
-			return &store.Error{Op: "unmap", Resource: name, Kind: store.KindTimeout, Hint: "the device is still busy, and is unmapped once it is not; --force unmaps it now"}
-		}
-	}
-	return forgetMapping(name)
-}
-
-// awaitUnused gives udev, which opens a device after each change, a moment to close it.
-func awaitUnused(ctx context.Context, d blockdev.Device) error {
-	for end := time.Now().Add(2 * time.Second); ; {
-		user := d.User()
-		if user == "" {
-			return nil
-		}
-		if time.Now().After(end) || retry.Sleep(ctx, 100*time.Millisecond) != nil {
-			return &store.Error{Op: "unmap", Resource: d.Name, Kind: store.KindConflict, Err: fmt.Errorf("%s is in use: %s", d.Path, user), Hint: "unmount or close it first"}
-		}
-	}
 }

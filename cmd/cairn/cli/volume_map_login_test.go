@@ -13,8 +13,9 @@ func TestMappingUsesTheLoginOfItsAddress(t *testing.T) {
 	saved := contexts{Current: "prod", All: []savedContext{{Name: "prod", URL: "https://127.0.0.1:1", AccessKey: "LOGIN", Secret: "secret"}}}
 	require.NoError(t, saved.save())
 	for admin, want := range map[string]string{"prod": "LOGIN", "https://127.0.0.1:1": "LOGIN", "https://127.0.0.1:2": "ENVIRONMENT"} {
-		cert := mapCertificate{admin: &global{admin: admin}}
-		key, err := cert.accessKey(t.Context())
+		source, err := selectedCluster{&global{admin: admin}}.Key(t.Context())
+		require.NoError(t, err)
+		key, err := source.Retrieve(t.Context())
 		require.NoError(t, err)
 		require.Equal(t, want, key.ID, admin)
 	}

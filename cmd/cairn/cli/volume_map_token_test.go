@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/blockapi/mapd"
 	"github.com/cairn-storage/cairn/client"
 )
 
@@ -55,11 +56,10 @@ func (n *issuers) writeKey(t *testing.T, file string) {
 
 // mapping returns a function that renews one mapping's certificate, and returns it or the exit code.
 func (n *issuers) mapping(t *testing.T) func() string {
-	g := &global{admin: n.dir}
-	c := &mapCertificate{admin: g, endpoints: []string{n.url}}
-	c.allowToken(t.Context(), g.nodeDir())
+	c := &mapd.Certificate{Cluster: selectedCluster{&global{admin: n.dir}}, UseLogin: true, Endpoints: []string{n.url}}
+	c.AllowToken(t.Context())
 	return func() string {
-		cert, _, _, err := c.issue(t.Context())
+		cert, _, _, err := c.Issue(t.Context())
 		if err != nil {
 			return fmt.Sprint("exit ", exitCode(err))
 		}
