@@ -12,9 +12,10 @@
 //	iam/sigv4       Signature Version 4
 //	iam/policy      the policy language
 //	iam/managed     the built-in managed policies
-//	iam/oidc        verification of OpenID Connect tokens
+//	iam/oidc        verification of OpenID Connect tokens; oidctest issues them for tests
 //	iam/saml        verification of SAML responses
 //	iam/analyzer    finds external access and explains decisions
+//	iam/keysource   finds and renews the access key of a client
 //	iam/iamtest     callers with given policies, for tests
 //	kms             keys that wrap data keys, with their policies and grants
 //	kms/rootkey     the root keys: local, or in Vault
@@ -24,7 +25,7 @@
 //
 // # AWS APIs
 //
-//	api/access      signature check, limits and logging; query and jsonrpc are the wire protocols
+//	api/access      signature check, limits and logging; query and jsonrpc are the wire protocols, accesstest signs
 //	api/iamapi      IAM
 //	api/federation  the identity provider operations of IAM
 //	api/sts         STS

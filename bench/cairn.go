@@ -8,6 +8,7 @@ import (
 
 	"github.com/cairn-storage/cairn/chaos/testproc"
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/loadgen"
 	"github.com/cairn-storage/cairn/server/gateway"
 )
 
@@ -75,8 +76,7 @@ func connectCairn(ctx context.Context, s *system, dirs ...string) (err error) {
 		return err
 	}
 	s.export = func(ctx context.Context) (string, string, error) {
-		// The limits of this type and size are beyond what the host can do.
-		_, err := s.admin.CreateVolume(ctx, client.CreateVolumeRequest{Name: "bench", SizeGiB: 200, Type: "gp3", IOPS: 80_000, ThroughputMiB: 2000})
+		_, err := loadgen.CreateVolume(ctx, s.admin, "bench")
 		return first.NBD, "bench", err
 	}
 	s.mount = func(ctx context.Context, dir string) error {

@@ -96,10 +96,10 @@ func listing(ctx context.Context, s *system) ([]float64, error) {
 		name, key := fmt.Sprint("keys-", keys), func(i int) string { return fmt.Sprintf("%07d", i) }
 		got, err := measure(ctx, s, func(ctx context.Context, s *system) (work, error) {
 			_, err := prepare(s, name, func() (bool, error) {
-				fill := work{clients: 64, ops: keys, do: func(ctx context.Context, i int) error { return s.s3.Put(ctx, name, key(i), 1) }}
-				return true, errors.Join(s.s3.CreateBucket(ctx, name), fill.run(ctx))
+				fill := work{Clients: 64, Ops: keys, Do: func(ctx context.Context, i int) error { return s.s3.Put(ctx, name, key(i), 1) }}
+				return true, errors.Join(s.s3.CreateBucket(ctx, name), fill.Run(ctx))
 			})
-			return work{clients: 1, ops: 200, do: func(ctx context.Context, _ int) error {
+			return work{Clients: 1, Ops: 200, Do: func(ctx context.Context, _ int) error {
 				return s.s3.List(ctx, name, key(rand.IntN(keys-1000)))
 			}}, err
 		}, "")
@@ -130,8 +130,8 @@ func largeUpload(ctx context.Context, s *system) ([]float64, error) {
 
 func manyClients(ctx context.Context, s *system) ([]float64, error) {
 	put, key := newObjects(s, 8*mib, 64, 128)
-	get := work{clients: 64, ops: 256, do: func(ctx context.Context, i int) error { return s.s3.Get(ctx, bucket, key(i%put.ops), 8*mib) }}
-	return gatewayPeak(s, errors.Join(put.run(ctx), get.run(ctx)))
+	get := work{Clients: 64, Ops: 256, Do: func(ctx context.Context, i int) error { return s.s3.Get(ctx, bucket, key(i%put.Ops), 8*mib) }}
+	return gatewayPeak(s, errors.Join(put.Run(ctx), get.Run(ctx)))
 }
 
 func slowClients(ctx context.Context, s *system) ([]float64, error) {

@@ -11,6 +11,8 @@ import (
 	"runtime"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/cairn-storage/cairn/loadgen"
 )
 
 const fileSize = 512 * mib
@@ -51,11 +53,7 @@ func mount(ctx context.Context, s *system, dir string) error {
 }
 
 func writeFile(_ context.Context, _ *system, p place) (work, error) {
-	f, err := os.Create(p.here)
-	return work{clients: 1, ops: fileSize / mib, do: func(context.Context, int) error {
-		_, err := f.Write(someBytes(mib))
-		return err
-	}, finish: func() error { return errors.Join(f.Sync(), f.Close()) }}, err
+	return loadgen.WriteFile(p.here, fileSize/mib)
 }
 
 // writtenFile writes a file on one mount, and waits until the other has its size.
@@ -64,7 +62,7 @@ func writtenFile(ctx context.Context, s *system, p place) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if err := w.run(ctx); err != nil {
+	if err := w.Run(ctx); err != nil {
 		return "", err
 	}
 	return p.there, await(ctx, func() error {
@@ -81,7 +79,7 @@ func readFile(ctx context.Context, s *system, p place) (work, error) {
 	}
 	f, err := os.Open(p.there)
 	buffer := make([]byte, mib)
-	return work{clients: 1, ops: fileSize / mib, finish: f.Close, do: func(_ context.Context, i int) error {
+	return work{Clients: 1, Ops: fileSize / mib, Finish: f.Close, Do: func(_ context.Context, i int) error {
 		return readAt(f, buffer, int64(i)*mib)
 	}}, err
 }
@@ -94,7 +92,7 @@ func readRandomly(ctx context.Context, s *system, p place) (work, error) {
 	}
 	f, err := os.OpenFile(path, os.O_RDONLY|unix.O_DIRECT, 0)
 	buffer := make([]byte, size)
-	return work{clients: 1, ops: 3000, finish: f.Close, do: func(context.Context, int) error {
+	return work{Clients: 1, Ops: 3000, Finish: f.Close, Do: func(context.Context, int) error {
 		return readAt(f, buffer, mathrand.Int64N(fileSize/size)*size)
 	}}, err
 }
@@ -115,8 +113,8 @@ func readAt(f *os.File, buffer []byte, off int64) error {
 
 func writeAndSync(_ context.Context, _ *system, p place) (work, error) {
 	f, err := os.Create(p.here)
-	return work{clients: 1, ops: 300, finish: f.Close, do: func(context.Context, int) error {
-		_, err := f.Write(someBytes(4 * kib))
+	return work{Clients: 1, Ops: 300, Finish: f.Close, Do: func(context.Context, int) error {
+		_, err := f.Write(loadgen.SomeBytes(4 * kib))
 		return errors.Join(err, f.Sync())
 	}}, err
 }
@@ -127,7 +125,7 @@ func untarTree(ctx context.Context, s *system, p place) (work, error) {
 		const script = `tar -C "$(go env GOROOT)/src" --mode u+w -cf "$0" net runtime go encoding`
 		return s.path("tree.tar"), command(ctx, "sh", "-ec", script, s.path("tree.tar"))
 	})
-	return work{clients: 1, ops: 1, do: func(ctx context.Context, _ int) error {
+	return work{Clients: 1, Ops: 1, Do: func(ctx context.Context, _ int) error {
 		return command(ctx, "tar", "-C", p.here, "-xf", archive)
 	}}, errors.Join(err, os.Mkdir(p.here, 0o755))
 }
@@ -138,11 +136,11 @@ func grepTree(ctx context.Context, s *system, p place) (work, error) {
 		return work{}, err
 	}
 	// Only the last entry is looked at before the measurement.
-	err = errors.Join(w.run(ctx), os.WriteFile(p.here+".done", nil, 0o644))
+	err = errors.Join(w.Run(ctx), os.WriteFile(p.here+".done", nil, 0o644))
 	if err == nil {
 		err = await(ctx, func() error { _, err := os.Stat(p.there + ".done"); return err })
 	}
-	return work{clients: 1, ops: 1, do: func(ctx context.Context, _ int) error {
+	return work{Clients: 1, Ops: 1, Do: func(ctx context.Context, _ int) error {
 		return command(ctx, "grep", "-rc", "package", p.there)
 	}}, err
 }

@@ -50,7 +50,7 @@ func cairnWithKeys(keys int) setup {
 // amongKeys does each operation at a random one of the stored keys.
 func amongKeys(clients, ops int, do func(ctx context.Context, s *system, key string) error) workload {
 	return func(_ context.Context, s *system) (work, error) {
-		return work{clients: clients, ops: ops, do: func(ctx context.Context, _ int) error {
+		return work{Clients: clients, Ops: ops, Do: func(ctx context.Context, _ int) error {
 			return do(ctx, s, nthKey(rand.IntN(s.keys), s.keys))
 		}}, nil
 	}

@@ -32,9 +32,9 @@ const (
 // nodes and adds copies of a few objects' metadata to each replica. The bucket must not be encrypted,
 // because a data key is bound to its object's name.
 func fill(ctx context.Context, s *system, keys int) error {
-	err := work{clients: 16, ops: originals, do: func(ctx context.Context, i int) error {
+	err := work{Clients: 16, Ops: originals, Do: func(ctx context.Context, i int) error {
 		return s.s3.Put(ctx, bucket, fmt.Sprintf("%s%08d", originalPrefix, i), 100)
-	}}.run(ctx)
+	}}.Run(ctx)
 	if err := errors.Join(err, scrubMetadata(ctx, s), s.cluster.Stop()); err != nil {
 		return err
 	}

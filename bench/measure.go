@@ -12,20 +12,14 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/cairn-storage/cairn/client"
-	"github.com/cairn-storage/cairn/internal/loadgen"
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/loadgen"
 )
 
 // workload prepares one round of work, which is not measured, and returns the work.
 type workload func(context.Context, *system) (work, error)
 
-// work is a number of equal operations.
-type work struct {
-	clients, ops int
-	do           func(ctx context.Context, i int) error
-	finish       func() error  // if set, it follows the operations and is timed with them
-	tail         time.Duration // how long afterwards the servers' CPU time still counts
-}
+type work = loadgen.Work
 
 // sample is one round of one system. Figures that are not times or sizes are per operation.
 type sample struct {
@@ -43,29 +37,6 @@ func (s sample) String() string {
 	return fmt.Sprintf("%s/s, %s of CPU each", number(s.Rate), duration(s.CPU))
 }
 
-// counters is what a system has used since its start.
-type counters struct {
-	loadgen.Usage
-	fsyncs, calls uint64
-}
-
-// count reads the counters. Asking Cairn takes CPU time, so that lies outside the measured interval.
-func (s *system) count(ctx context.Context, atStart bool) (c counters, err error) {
-	if !atStart {
-		c.Usage, err = loadgen.ProcessUsage(s.pids...)
-	}
-	if s.admin != nil && err == nil {
-		var u *client.ResourceUsage
-		if u, err = s.admin.ResourceUsage(ctx); err == nil {
-			c.fsyncs, c.calls = u.DiskFsyncs+u.LogFsyncs+u.JournalFsyncs, u.Calls
-		}
-	}
-	if atStart && err == nil {
-		c.Usage, err = loadgen.ProcessUsage(s.pids...)
-	}
-	return c, err
-}
-
 // measure runs one round. With a prefix, it saves CPU profiles of the nodes under that name.
 func measure(ctx context.Context, s *system, load workload, profilePrefix string) (sample, error) {
 	w, err := load(ctx, s)
@@ -75,27 +46,17 @@ func measure(ctx context.Context, s *system, load workload, profilePrefix string
 	if err := s.settle(ctx); err != nil {
 		return sample{}, err
 	}
-	before, err := s.count(ctx, true)
-	if err != nil {
-		return sample{}, err
-	}
 	endProfile := s.profile(ctx, profilePrefix)
-	began := time.Now()
-	took, err := loadgen.Run(ctx, w.clients, w.ops, w.do)
-	if w.finish != nil {
-		err = errors.Join(err, w.finish())
-	}
-	wall := time.Since(began)
-	if err := errors.Join(err, retry.Sleep(ctx, w.tail), endProfile()); err != nil {
+	m, err := loadgen.Meter{PIDs: s.pids, Admin: s.admin}.Measure(ctx, w)
+	if err := errors.Join(err, endProfile()); err != nil {
 		return sample{}, err
 	}
-	after, err := s.count(ctx, false)
-	ops := float64(w.ops)
+	ops := float64(m.Ops)
 	return sample{
-		Rate: ops / wall.Seconds(), P50: took.Quantile(0.5), P99: took.Quantile(0.99),
-		CPU: (after.CPU - before.CPU) / time.Duration(w.ops), RSS: after.RSS, Written: float64(after.Written-before.Written) / ops,
-		Fsyncs: float64(after.fsyncs-before.fsyncs) / ops, Calls: float64(after.calls-before.calls) / ops,
-	}, errors.Join(err, s.settle(ctx))
+		Rate: ops / m.Wall.Seconds(), P50: m.Took.Quantile(0.5), P99: m.Took.Quantile(0.99),
+		CPU: m.Host.CPU / time.Duration(m.Ops), RSS: m.Host.RSS, Written: float64(m.Host.Written) / ops,
+		Fsyncs: float64(m.Fsyncs) / ops, Calls: float64(m.Calls) / ops,
+	}, s.settle(ctx)
 }
 
 // settle waits, for up to ten seconds, until the system has finished what earlier work left behind.

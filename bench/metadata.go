@@ -22,8 +22,8 @@ var cairnNine = setup{"Cairn, nine processes", func(ctx context.Context, s *syst
 
 func spread(ctx context.Context, s *system) ([]float64, error) {
 	key := func() string { return fmt.Sprintf("%016x", rand.Uint64()) }
-	load := work{clients: 32, ops: 40_000, do: func(ctx context.Context, _ int) error { return s.s3.Put(ctx, bucket, key(), 100) }}
-	if err := load.run(ctx); err != nil {
+	load := work{Clients: 32, Ops: 40_000, Do: func(ctx context.Context, _ int) error { return s.s3.Put(ctx, bucket, key(), 100) }}
+	if err := load.Run(ctx); err != nil {
 		return nil, err
 	}
 	list, errRanges := s.admin.Ranges(ctx, bucket)
@@ -74,10 +74,10 @@ func slowestWhileMoving(ctx context.Context, s *system, groups uint32) (slowest 
 // manyBuckets puts an object into each, and only in the first round: the peak covers the life of the process.
 func manyBuckets(ctx context.Context, s *system) ([]float64, error) {
 	_, err := prepare(s, "buckets", func() (bool, error) {
-		return true, work{clients: 64, ops: 100_000, do: func(ctx context.Context, i int) error {
+		return true, work{Clients: 64, Ops: 100_000, Do: func(ctx context.Context, i int) error {
 			name := fmt.Sprint("bucket-", i)
 			return errors.Join(s.s3.CreateBucket(ctx, name), s.s3.Put(ctx, name, "key", 100))
-		}}.run(ctx)
+		}}.Run(ctx)
 	})
 	peak, failure := highestPeak(ctx, s)
 	return peak, errors.Join(err, failure)

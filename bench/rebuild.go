@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/chaos/testproc"
-	"github.com/cairn-storage/cairn/internal/loadgen"
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/loadgen"
 )
 
 var cairnRebuilding = setup{cairnSix.name, func(ctx context.Context, s *system) error {
@@ -99,7 +99,7 @@ func p99During(ctx context.Context, s *system, f func() error) (time.Duration, e
 	const size, keys = 512 * kib, 64
 	key, err := prepare(s, "foreground", func() (func(int) string, error) {
 		w, key := newObjects(s, size, 4, keys)
-		return key, w.run(ctx)
+		return key, w.Run(ctx)
 	})
 	if err != nil {
 		return 0, err

@@ -41,11 +41,11 @@ var groups = []group{
 		{"get-64k", "GET 64 KiB, 32 clients", 0.7, getObjects(64*kib, 32, 2000, 8000)},
 	}},
 	{setups: []setup{cairnSix, cephRBD, qemuNBD}, rows: []row{
-		{"volume-write", "Volume, write 1 MiB, queue 8", 0.8, volumeLoad{size: mib, depth: 8, ops: 512, write: true}.load},
-		{"volume-read", "Volume, read 1 MiB, queue 8", 0.9, volumeLoad{size: mib, depth: 8, ops: 1024}.load},
-		{"volume-randread", "Volume, random read 4 KiB, queue 32", 0.3, volumeLoad{size: 4 * kib, depth: 32, ops: 20_000, random: true}.load},
-		{"volume-randwrite", "Volume, random write 4 KiB, queue 32", 0.15, volumeLoad{size: 4 * kib, depth: 32, ops: 10_000, random: true, write: true}.load},
-		{"volume-flush", "Volume, write 4 KiB and flush, queue 1", 0.4, volumeLoad{size: 4 * kib, depth: 1, ops: 1000, random: true, write: true, flush: true}.load},
+		{"volume-write", "Volume, write 1 MiB, queue 8", 0.8, volumeLoad{Size: mib, Depth: 8, Ops: 512, Write: true}.load},
+		{"volume-read", "Volume, read 1 MiB, queue 8", 0.9, volumeLoad{Size: mib, Depth: 8, Ops: 1024}.load},
+		{"volume-randread", "Volume, random read 4 KiB, queue 32", 0.3, volumeLoad{Size: 4 * kib, Depth: 32, Ops: 20_000, Random: true}.load},
+		{"volume-randwrite", "Volume, random write 4 KiB, queue 32", 0.15, volumeLoad{Size: 4 * kib, Depth: 32, Ops: 10_000, Random: true, Write: true}.load},
+		{"volume-flush", "Volume, write 4 KiB and flush, queue 1", 0.4, volumeLoad{Size: 4 * kib, Depth: 1, Ops: 1000, Random: true, Write: true, Flush: true}.load},
 	}},
 	{setups: []setup{cairnOne, seaweedFS}, rows: []row{
 		{"file-write", "File, write 512 MiB and fsync", 0.6, onMounts(writeFile)},
@@ -60,8 +60,8 @@ var groups = []group{
 		{"delay-get-8m", "GET 8 MiB, 1 client", 0, getObjects(8*mib, 1, 16, 32)},
 		{"delay-put-4k", "PUT 4 KiB, 1 client", 0, putObjects(4*kib, 1, 200)},
 		{"delay-get-4k", "GET 4 KiB, 1 client", 0, getObjects(4*kib, 1, 200, 400)},
-		{"delay-volume-randread", "Volume, random read 4 KiB, queue 1", 0, volumeLoad{size: 4 * kib, depth: 1, ops: 500, random: true}.load},
-		{"delay-volume-flush", "Volume, write 4 KiB and flush, queue 1", 0, volumeLoad{size: 4 * kib, depth: 1, ops: 200, random: true, write: true, flush: true}.load},
+		{"delay-volume-randread", "Volume, random read 4 KiB, queue 1", 0, volumeLoad{Size: 4 * kib, Depth: 1, Ops: 500, Random: true}.load},
+		{"delay-volume-flush", "Volume, write 4 KiB and flush, queue 1", 0, volumeLoad{Size: 4 * kib, Depth: 1, Ops: 200, Random: true, Write: true, Flush: true}.load},
 		{"delay-file-fsync", "File, write 4 KiB and fsync", 0, onMounts(writeAndSync)},
 	}},
 }

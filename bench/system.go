@@ -16,8 +16,8 @@ import (
 
 	"github.com/cairn-storage/cairn/chaos/testproc"
 	"github.com/cairn-storage/cairn/client"
-	"github.com/cairn-storage/cairn/internal/loadgen"
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/loadgen"
 )
 
 // setup is a way to run a storage system.

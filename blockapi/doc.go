@@ -1,8 +1,8 @@
 // Package blockapi is the folder of the volume service: block devices over NBD, managed
 // through the EC2 and EBS APIs. It has no code of its own.
 //
-// It is on floor 4 (see docs/architecture.md): its packages import account, internal and
-// store, and reach the engine only through the store interfaces. Package server wires it.
+// It is on floor 4 (see docs/architecture.md): its packages import account, client, internal
+// and store, and reach the engine only through the store interfaces. Package server wires it.
 //
 // A write passes through nbd, host, volume and volume/wal, in that order. Start with
 // volume/doc.go, then machine/doc.go. docs/internals/volumes.md gives the reasons for the design.
@@ -20,6 +20,7 @@
 //
 // # Mapped volumes
 //
+//	mapd            the processes of `cairn volume map`, and their client certificates
 //	failover        an NBD client that moves to another node when its own fails
 //	blockdev        a Linux block device, by the kernel's NBD or a loop device over FUSE
 //

@@ -1,15 +1,16 @@
 // Package fileapi is the folder of the file service: shared POSIX filesystems, mounted
 // through FUSE and managed through the EFS API. It has no code of its own.
 //
-// It is on floor 4 (see docs/architecture.md): its packages import account, internal and
-// store, and reach the engine only through the store interfaces. A mount runs on a client
-// host, where package server/remote implements those interfaces over HTTPS.
+// It is on floor 4 (see docs/architecture.md): its packages import account, remote, internal
+// and store, and reach the engine only through the store interfaces. A mount runs on a client
+// host, where package remote implements those interfaces over HTTPS.
 //
 // A write passes through fusefs, mount and machine, in that order. Start with machine/doc.go,
 // then mount/doc.go. docs/internals/files.md gives the reasons for the design.
 //
 // # In the mount process
 //
+//	mountd      the processes of `cairn mount`: start, crash recovery and upgrade
 //	fusefs      translates between the kernel's FUSE protocol and a filesystem
 //	mount       the client of a shared filesystem: caches, leases, locks and write buffers
 //	crypt       encryption of file contents

@@ -8,10 +8,11 @@
 // # Memory, disks and the host
 //
 //	arena        pooled buffers for bulk data
+//	stack        saves the repeated growth of a goroutine's stack
 //	diskfs       the file operations of storage engines; memfs simulates crashes in memory
 //	durable      atomic, synced writes of small files
 //	bootid       the kernel's boot id, which tells a reboot from a process restart
-//	handover     passes a file descriptor and state to a successor process, also after a crash
+//	handover     supervises a worker process, and passes its file descriptor and state to a successor
 //
 // # Formats and cryptography
 //
@@ -23,20 +24,28 @@
 //	units        sizes and durations as people type them
 //	version      the release, and the cluster versions that gate formats
 //	tally        statistic sets that can be merged
+//	cell         keeps a spreadsheet from running the text of a CSV file as a formula
+//	sqlitefile   the names of SQLite's recovery files
 //
 // # Network
 //
 //	httpguard    rejects ambiguous HTTP framing and bounds idle connections
 //	egress       outbound connections to user-supplied addresses, with an allow list
+//	outbound     sets up the AWS SDK for other S3 stores
+//	forwarded    finds the client of an HTTP request behind trusted proxies
+//	loopback     serves an HTTP request within the process
+//	kube         a minimal client of the Kubernetes API
 //	sockio       socket reads and writes that bypass the scheduler's system call handoff
 //	s3client     a minimal S3 client for background workers
 //	uri          splits S3 request targets without normalizing them
+//	catrust      verifies a server against the fingerprint of a cluster's CA
 //	awsconfig    reads the configuration files of the AWS tools
 //
 // # Diagnostics
 //
 //	obs          OpenTelemetry tracing
 //	logring      keeps the latest log lines in memory
+//	cmderr       errors that select a command's exit code
 //	redact       removes secrets from text and settings
 //
 // # Time, space and coordination
@@ -44,7 +53,10 @@
 //	clustertime  the time that the cluster agrees on
 //	capacity     the optional free-space interfaces of a store
 //	retry        cancellable sleep and exponential backoff
+//	sequence     numbers a client's commands, so that each takes effect once
 //	rounds       lets concurrent callers share one call
+//	recent       shares a result among callers who prefer an old one to a long wait
+//	rollcall     keeps a lost node from delaying questions to all nodes
 //
 // # Testing
 //

@@ -24,7 +24,7 @@
 //	postform        browser uploads with a POST policy
 //	signedurl       URLs signed as CloudFront signs them
 //	website         static website configuration
-//	s3select        SelectObjectContent, with its SQL, values and Parquet reader below it
+//	s3select        SelectObjectContent, with its packages sql, value and parquet
 //
 // # Data
 //
@@ -42,6 +42,7 @@
 //	calendar        counts days as lifecycle rules do
 //	replication     copies versions to other buckets and other S3 stores
 //	migrate         copies buckets from another store; migrate/minio translates its users
+//	migrate/wire    the extension of S3 that writes versions as the other store has them
 //	notify          event notifications; notify/sinks has the webhook and broker clients
 //	targets         the registered destinations of events and replication
 //	inventory       inventory reports

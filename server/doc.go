@@ -18,11 +18,12 @@
 //
 //	admin       the admin API over HTTP: status, operations, Prometheus metrics
 //	operator    evictions, upgrades and Secrets of a cluster in Kubernetes
-//	console     the web console, a client of the admin and AWS APIs
+//	console     the web console; backend calls the APIs, session has the cookies, ui the components
 //	inspect     the load and diagnostics of every node, for `cairn top` and support bundles
 //	keyguard    compares the root keys of the nodes, and rejects a node whose key differs
+//	keycheck    finds stored data that cannot be decrypted
 //	gateway     the S3, NBD and mount listeners, and routing to the AWS APIs
-//	remote      the mount protocol: the store interfaces over the network, both ends
+//	remote      the node's end of the mount protocol: the store interfaces over the network
 //	filebucket  a filesystem directory served as an S3 bucket
 //	sources     CloudWatch metrics from the counters of the cluster, S3, volumes and filesystems
 package server

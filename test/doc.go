@@ -7,6 +7,7 @@
 //	e2e         real processes, driven by real S3, NBD and FUSE clients
 //	compat      the data and the interfaces of earlier releases against the current code
 //	kubernetes  the Helm chart and the CSI driver on a real control plane and kubelet
+//	console     the web console, over HTTP and in a browser
 //	docs        the links and commands of the manual
 //	layers      the import rules between folders
 //	sabotage    mutation tests: breaks one line and expects a named test to fail

@@ -2,6 +2,8 @@ package handover
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -74,4 +76,52 @@ func TestEndedSeesAStuckMainThread(t *testing.T) {
 	require.False(t, ended(stat("D", "0")))
 	require.False(t, ended(stat("S", "16384")))
 	require.False(t, ended(nil))
+}
+
+// TestStateWorkerProcess is the worker of TestSupervisorAsksItsCaller. It leaves a checkpoint without
+// a file. The first two then crash, and the third waits to be killed.
+func TestStateWorkerProcess(t *testing.T) {
+	if os.Getenv("STATE_WORKER") == "" {
+		return
+	}
+	w, ctx, err := Supervised(context.Background())
+	require.NoError(t, err)
+	run := 0
+	if w.Inherited != nil {
+		require.NoError(t, json.Unmarshal(w.Inherited.State, &run))
+	}
+	require.NoError(t, w.Keep(run+1, nil, nil))
+	if run == 2 {
+		<-ctx.Done()
+	}
+	os.Exit(7)
+}
+
+func TestSupervisorAsksItsCaller(t *testing.T) {
+	stopped := errors.New("stopped")
+	run := func(restart bool) (states string, err error) {
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		s := Supervisor{
+			Log:     slog.New(slog.DiscardHandler),
+			Command: func() *exec.Cmd { return Self("STATE_WORKER=1", "-test.run=^TestStateWorkerProcess$") },
+			Restart: func(code int) (bool, error) { return restart && code == 7, nil },
+			Stop:    func(p *os.Process, _ <-chan struct{}) error { return errors.Join(stopped, p.Kill()) },
+			Kept: func(state json.RawMessage) {
+				states += string(state)
+				if states == "123" {
+					cancel()
+				}
+			},
+		}
+		_, err = s.Run(ctx)
+		return states, err
+	}
+	states, err := run(false)
+	require.NoError(t, err)
+	require.Equal(t, "1", states)
+
+	states, err = run(true)
+	require.ErrorIs(t, err, stopped)
+	require.Equal(t, "123", states)
 }

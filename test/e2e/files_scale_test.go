@@ -24,7 +24,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/guard"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/fileapi/mount"
-	"github.com/cairn-storage/cairn/internal/loadgen"
+	"github.com/cairn-storage/cairn/loadgen"
 	"github.com/cairn-storage/cairn/remote"
 )
 

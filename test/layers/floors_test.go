@@ -11,9 +11,9 @@ import (
 var floors = map[string]int{
 	"test": 7, "bench": 7,
 	"cmd":    6,
-	"server": 5, "chaos": 5, "csi": 5,
+	"server": 5, "chaos": 5, "csi": 5, "loadgen": 5,
 	"objectapi": 4, "blockapi": 4, "fileapi": 4,
-	"account": 3, "node": 3,
+	"account": 3, "node": 3, "remote": 3,
 	"placement": 2, "internal": 2, "client": 2,
 	"store": 1, "proto": 1,
 }

@@ -1,28 +1,26 @@
-package cli
+package suite
 
 import (
-	"fmt"
+	"cmp"
 	"runtime"
 	"slices"
-	"strings"
-	"text/tabwriter"
 
-	"github.com/cairn-storage/cairn/client"
-	"github.com/cairn-storage/cairn/node"
+	"github.com/cairn-storage/cairn/internal/version"
 )
 
-// benchReport is the JSON of `cairn bench objects`.
-type benchReport struct {
-	Version   string        `json:"version"`
-	CPUs      int           `json:"cpus"`
-	Processes int           `json:"server_processes"`
-	Rounds    int           `json:"rounds"`
-	Keys      int           `json:"keys_listed,omitempty"`
-	Results   []benchResult `json:"results"`
+// Report is the JSON of `cairn bench objects`.
+type Report struct {
+	Version   string   `json:"version"`
+	CPUs      int      `json:"cpus"`
+	Processes int      `json:"server_processes"`
+	Rounds    int      `json:"rounds"`
+	Keys      int      `json:"keys_listed,omitempty"`
+	Results   []Result `json:"results"`
+	Beside    []string `json:"-"` // the names of the others, in order
 }
 
-// benchResult is one figure. No figure has a budget, so Budget is 0 and Within is true.
-type benchResult struct {
+// Result is one figure. No figure has a budget, so Budget is 0 and Within is true.
+type Result struct {
 	Name     string  `json:"name"`
 	Unit     string  `json:"unit"`
 	Budget   float64 `json:"budget,omitempty"` // 0: none, for information
@@ -40,32 +38,22 @@ type figure struct {
 	of                func(sample) float64
 }
 
-func (s sample) cpu() float64       { return s.after.CPUSeconds - s.before.CPUSeconds }
-func (s sample) per() float64       { return float64(max(s.ops, 1)) }
+func (s sample) cpu() float64       { return (s.Host.CPU + s.Cluster.CPU).Seconds() }
+func (s sample) per() float64       { return float64(max(s.Ops, 1)) }
 func cpuPerGB(s sample) float64     { return s.cpu() / (float64(s.bytes) / 1e9) }
 func cpuMicros(s sample) float64    { return s.cpu() * 1e6 / s.per() }
 func cpuMillis(s sample) float64    { return s.cpu() * 1e3 / s.per() }
-func wallMillis(s sample) float64   { return float64(s.wall.Microseconds()) / 1e3 / s.per() }
-func perSecond(s sample) float64    { return s.per() / s.wall.Seconds() }
-func seconds(s sample) float64      { return s.wall.Seconds() }
-func megabytes(s sample) float64    { return float64(s.bytes) / 1e6 / s.wall.Seconds() }
-func callsPerOp(s sample) float64   { return float64(s.after.Calls-s.before.Calls) / s.per() }
-func p50(s sample) float64          { return s.took.Quantile(0.5).Seconds() * 1e3 }
-func p99(s sample) float64          { return s.took.Quantile(0.99).Seconds() * 1e3 }
-func rssAfter(s sample) float64     { return float64(s.after.RSS) / (1 << 20) }
-func cpuShare(s sample) float64     { return 100 * s.cpu() / s.wall.Seconds() }
-func fsyncsPerOp(s sample) float64  { return float64(s.fsyncs()) / s.per() }
-func writtenShare(s sample) float64 { return float64(s.written()) / float64(s.bytes) }
-
-func (s sample) fsyncs() uint64 {
-	sum := func(u *client.ResourceUsage) uint64 { return u.DiskFsyncs + u.LogFsyncs + u.JournalFsyncs }
-	return sum(&s.after) - sum(&s.before)
-}
-
-func (s sample) written() uint64 {
-	sum := func(u *client.ResourceUsage) uint64 { return u.DiskWritten + u.LogWritten + u.JournalWritten }
-	return sum(&s.after) - sum(&s.before)
-}
+func wallMillis(s sample) float64   { return float64(s.Wall.Microseconds()) / 1e3 / s.per() }
+func perSecond(s sample) float64    { return s.per() / s.Wall.Seconds() }
+func seconds(s sample) float64      { return s.Wall.Seconds() }
+func megabytes(s sample) float64    { return float64(s.bytes) / 1e6 / s.Wall.Seconds() }
+func callsPerOp(s sample) float64   { return float64(s.Calls) / s.per() }
+func p50(s sample) float64          { return s.Took.Quantile(0.5).Seconds() * 1e3 }
+func p99(s sample) float64          { return s.Took.Quantile(0.99).Seconds() * 1e3 }
+func rssAfter(s sample) float64     { return float64(s.Host.RSS+s.Cluster.RSS) / (1 << 20) }
+func cpuShare(s sample) float64     { return 100 * s.cpu() / s.Wall.Seconds() }
+func fsyncsPerOp(s sample) float64  { return float64(s.Fsyncs) / s.per() }
+func writtenShare(s sample) float64 { return float64(s.Cluster.Written) / float64(s.bytes) }
 
 // figures are what the commands report.
 var figures = []figure{
@@ -130,17 +118,20 @@ var figures = []figure{
 }
 
 // results takes the medians.
-func (b *bench) results() benchReport {
-	r := benchReport{Version: node.Version, CPUs: runtime.NumCPU(), Rounds: b.o.rounds, Keys: b.made, Results: []benchResult{}}
+func (b *bench) results() *Report {
+	r := &Report{Version: version.Build, CPUs: runtime.NumCPU(), Rounds: b.rounds, Results: []Result{}}
 	for _, all := range b.samples {
-		r.Processes = len(all[0].after.Processes)
+		r.Processes = cmp.Or(all[0].Processes, len(b.meter.PIDs))
+	}
+	for _, o := range b.beside {
+		r.Beside = append(r.Beside, o.name)
 	}
 	for _, f := range figures {
 		all := b.sorted(&f)
 		if len(all) == 0 || b.foreign && all[len(all)-1] == 0 {
 			continue // left out
 		}
-		r.Results = append(r.Results, benchResult{
+		r.Results = append(r.Results, Result{
 			Name: f.name, Unit: f.unit, Measured: all[len(all)/2], Least: all[0], Most: all[len(all)-1],
 			Within: true, Beside: b.others(&f),
 		})
@@ -167,43 +158,4 @@ func (b *bench) others(f *figure) map[string]float64 {
 		}
 	}
 	return m
-}
-
-func (b *bench) report() error {
-	r := b.results()
-	if b.g.json {
-		return writeJSON(b.g.out, r)
-	}
-	fmt.Fprintf(b.g.out, "cairn %s, %d server processes, %d CPUs, medians of %d rounds", r.Version, r.Processes, r.CPUs, r.Rounds)
-	if r.Keys > 0 {
-		fmt.Fprintf(b.g.out, ", %d keys listed", r.Keys)
-	}
-	fmt.Fprint(b.g.out, "\n\n")
-	printTable(b.g.out, func(w *tabwriter.Writer) {
-		fmt.Fprint(w, "WORKLOAD\tMEASURED\tRANGE\t")
-		for _, o := range b.beside {
-			fmt.Fprintf(w, "%s\t", strings.ToUpper(o.name))
-		}
-		fmt.Fprintln(w, "UNIT")
-		for _, x := range r.Results {
-			fmt.Fprintf(w, "%s\t%s\t%s - %s\t", x.Name, short(x.Measured), short(x.Least), short(x.Most))
-			for _, o := range b.beside {
-				beside := ""
-				if m, ok := x.Beside[o.name]; ok {
-					beside = short(m)
-				}
-				fmt.Fprintf(w, "%s\t", beside)
-			}
-			fmt.Fprintln(w, x.Unit)
-		}
-	})
-	return nil
-}
-
-// short writes three digits, or all of a large number.
-func short(f float64) string {
-	if f >= 1000 {
-		return fmt.Sprintf("%.0f", f)
-	}
-	return fmt.Sprintf("%.3g", f)
 }

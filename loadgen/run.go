@@ -1,5 +1,3 @@
-// Package loadgen generates and measures load, for `cairn bench` and `make bench`. It works
-// with any S3 store and any process of this host.
 package loadgen
 
 import (

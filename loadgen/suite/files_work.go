@@ -1,20 +1,21 @@
-package cli
+package suite
 
 import (
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/cairn-storage/cairn/loadgen"
 )
 
 const (
-	// fileThreads make empty files; fewThreads do the rest of what is about names.
-	fileThreads = 16
+	// FileThreads make empty files; fewThreads do the rest of what is about names.
+	FileThreads = 16
 	fewThreads  = 4
 	// fileRequest is how much one read or write asks for.
 	fileRequest = 1 << 20
@@ -22,7 +23,7 @@ const (
 
 // fileRounds does all phases in all places, in turn, so that what disturbs the machine
 // disturbs all of them.
-func fileRounds(ctx context.Context, o filesOptions, places ...place) error {
+func fileRounds(ctx context.Context, o Files, places ...place) error {
 	// Reads with O_DIRECT need a buffer that begins with a page.
 	buf, err := unix.Mmap(-1, 0, fileRequest, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANON)
 	if err != nil {
@@ -34,30 +35,30 @@ func fileRounds(ctx context.Context, o filesOptions, places ...place) error {
 			return err
 		}
 	}
-	for round := range o.rounds {
+	for round := range o.Rounds {
 		file := func(kind string) func(string, int) string {
 			return func(dir string, i int) string { return filepath.Join(dir, fmt.Sprintf("%s-%d-%06d", kind, round, i)) }
 		}
 		empty, small, moved := file("empty"), file("small"), file("moved")
 		content := make([]byte, 1<<10)
 		phases := []struct {
-			name  string
-			ops   int
-			bytes int64
-			do    func(ctx context.Context, p *place) error
+			name string
+			ops  int
+			size int
+			do   func(ctx context.Context, p *place) error
 		}{
-			{"create-empty", o.small, 0, eachFile(fileThreads, o.small, func(dir string, i int) error { return os.WriteFile(empty(dir, i), nil, 0o644) })},
-			{"create-1kib", o.small, 0, eachFile(fewThreads, o.small, func(dir string, i int) error { return os.WriteFile(small(dir, i), content, 0o644) })},
-			{"stat-1kib", o.small, 0, eachFile(fewThreads, o.small, func(dir string, i int) error { return unix.Stat(small(dir, i), new(unix.Stat_t)) })},
+			{"create-empty", o.Small, 0, eachFile(FileThreads, o.Small, func(dir string, i int) error { return os.WriteFile(empty(dir, i), nil, 0o644) })},
+			{"create-1kib", o.Small, 0, eachFile(fewThreads, o.Small, func(dir string, i int) error { return os.WriteFile(small(dir, i), content, 0o644) })},
+			{"stat-1kib", o.Small, 0, eachFile(fewThreads, o.Small, func(dir string, i int) error { return unix.Stat(small(dir, i), new(unix.Stat_t)) })},
 			// os.Rename would look at the new name first.
-			{"rename-1kib", o.small, 0, eachFile(fewThreads, o.small, func(dir string, i int) error { return unix.Rename(small(dir, i), moved(dir, i)) })},
-			{"write-file", o.large, int64(o.large) * fileRequest, func(_ context.Context, p *place) error { return p.write(buf, o.large) }},
-			{"read-file", o.large, int64(o.large) * fileRequest, func(_ context.Context, p *place) error { return p.read(buf, o.large) }},
+			{"rename-1kib", o.Small, 0, eachFile(fewThreads, o.Small, func(dir string, i int) error { return unix.Rename(small(dir, i), moved(dir, i)) })},
+			{"write-file", o.Large, fileRequest, func(ctx context.Context, p *place) error { return p.write(ctx, o.Large) }},
+			{"read-file", o.Large, fileRequest, func(_ context.Context, p *place) error { return p.read(buf, o.Large) }},
 		}
 		for _, phase := range phases {
-			fmt.Fprintf(places[0].g.err, "round %d of %d: %s\n", round+1, o.rounds, phase.name)
+			fmt.Fprintf(places[0].Progress, "round %d of %d: %s\n", round+1, o.Rounds, phase.name)
 			for _, p := range places {
-				err := p.measure(ctx, phase.name, phase.ops, phase.bytes, func(ctx context.Context) error { return phase.do(ctx, &p) })
+				err := p.measure(ctx, phase.name, phase.ops, phase.size, loadgen.Once(func(ctx context.Context) error { return phase.do(ctx, &p) }))
 				if err != nil {
 					return fmt.Errorf("%s on %s: %w", phase.name, p.name, err)
 				}
@@ -74,7 +75,7 @@ func (p *place) threadDir(thread int) string {
 }
 
 func (p *place) makeDirs() error {
-	for thread := range fileThreads {
+	for thread := range FileThreads {
 		if err := os.Mkdir(p.threadDir(thread), 0o755); err != nil {
 			return err
 		}
@@ -85,7 +86,7 @@ func (p *place) makeDirs() error {
 // eachFile does something for n files, shared out to so many threads.
 func eachFile(threads, n int, do func(dir string, i int) error) func(context.Context, *place) error {
 	return func(ctx context.Context, p *place) error {
-		return parallel(ctx, threads, threads, func(ctx context.Context, thread int) error {
+		return loadgen.Work{Clients: threads, Ops: threads, Do: func(ctx context.Context, thread int) error {
 			dir := p.threadDir(thread)
 			for i := thread; i < n && ctx.Err() == nil; i += threads {
 				if err := do(dir, i); err != nil {
@@ -93,27 +94,19 @@ func eachFile(threads, n int, do func(dir string, i int) error) func(context.Con
 				}
 			}
 			return ctx.Err()
-		})
+		}}.Run(ctx)
 	}
 }
 
 func (p *place) large() string { return filepath.Join(p.threadDir(0), "large") }
 
 // write writes a file from its beginning to its end, and syncs it.
-func (p *place) write(buf []byte, requests int) (err error) {
-	f, err := os.Create(p.large())
+func (p *place) write(ctx context.Context, requests int) error {
+	w, err := loadgen.WriteFile(p.large(), requests)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, f.Close()) }()
-	chacha := rand.NewChaCha8([32]byte{})
-	for range requests {
-		_, _ = chacha.Read(buf) // never fails
-		if _, err := f.Write(buf); err != nil {
-			return err
-		}
-	}
-	return f.Sync()
+	return w.Run(ctx)
 }
 
 // read reads that file past the kernel's cache.

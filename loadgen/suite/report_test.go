@@ -1,4 +1,4 @@
-package cli
+package suite
 
 import (
 	"testing"
@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/loadgen"
 )
 
 // TestBenchBeside: each figure has the median of its rounds, and the medians of
@@ -15,7 +15,7 @@ func TestBenchBeside(t *testing.T) {
 	rounds := func(cpu ...float64) *bench {
 		b := &bench{name: "loopback", samples: map[string][]sample{}}
 		for _, c := range cpu {
-			b.samples["create-empty"] = append(b.samples["create-empty"], sample{ops: 1000, wall: time.Second, after: client.ResourceUsage{CPUSeconds: c, DiskFsyncs: uint64(c)}})
+			b.samples["create-empty"] = append(b.samples["create-empty"], sample{Sample: loadgen.Sample{Ops: 1000, Wall: time.Second, Cluster: loadgen.Usage{CPU: time.Duration(c * 1e9)}, Fsyncs: uint64(c)}})
 		}
 		return b
 	}
@@ -23,13 +23,13 @@ func TestBenchBeside(t *testing.T) {
 	disk := rounds(0, 0, 0)
 	disk.name = "disk"
 	b.beside = []*bench{rounds(0.3, 0.1, 0.2), disk}
-	var got []benchResult
+	var got []Result
 	for _, r := range b.results().Results {
 		if r.Unit != "fsyncs" {
 			got = append(got, r)
 		}
 	}
-	require.Equal(t, []benchResult{
+	require.Equal(t, []Result{
 		{Name: "create empty file", Unit: "µs CPU", Measured: 2000, Least: 1000, Most: 9000, Within: true, Beside: map[string]float64{"loopback": 200}},
 		{Name: "create empty file", Unit: "files/s", Measured: 1000, Least: 1000, Most: 1000, Within: true, Beside: map[string]float64{"loopback": 1000, "disk": 1000}},
 	}, got)

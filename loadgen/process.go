@@ -21,6 +21,9 @@ type Usage struct {
 
 // ProcessUsage sums the usage of processes of this host and of their running descendants.
 func ProcessUsage(pids ...int) (sum Usage, err error) {
+	if len(pids) == 0 {
+		return sum, nil
+	}
 	all, children := slices.Clone(pids), childrenByParent()
 	for i := 0; i < len(all); i++ {
 		pid := all[i]
