@@ -31,7 +31,7 @@
 //
 //	httpguard    rejects ambiguous HTTP framing and bounds idle connections
 //	egress       outbound connections to user-supplied addresses, with an allow list
-//	outbound     sets up the AWS SDK for other S3 stores
+//	outbound     retries and timeouts of requests to any S3 store
 //	forwarded    finds the client of an HTTP request behind trusted proxies
 //	loopback     serves an HTTP request within the process
 //	kube         a minimal client of the Kubernetes API

@@ -23,21 +23,13 @@ user, who can then create users and roles with "aws iam".`
 func newAccountAddCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use: "add ACCOUNT", Short: "Create an account", Example: "  cairn account add alice && cairn iam key add alice", Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			api, err := g.client()
-			if err != nil {
-				return err
-			}
+		RunE: g.connected(func(c *cobra.Command, api *cluster, args []string) error {
 			u, err := api.CreateAccount(c.Context(), args[0])
 			if err != nil {
 				return err
 			}
-			if g.json {
-				return writeJSON(g.out, u)
-			}
-			_, err = fmt.Fprintf(g.out, "added account %s; give it a key with `cairn iam key add %s`\n", u.Name, u.Name)
-			return err
-		},
+			return g.resultf(u, "added account %s; give it a key with `cairn iam key add %s`", u.Name, u.Name)
+		}),
 	}
 }
 

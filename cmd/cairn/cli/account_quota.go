@@ -116,11 +116,7 @@ func newAccountUsageCommand(g *global) *cobra.Command {
 		Long: `Show an account's usage and quota. The command asks each bucket, volume and filesystem of
 the account, so it can take a while.`,
 		Example: "  cairn account usage acme", Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			api, err := g.client()
-			if err != nil {
-				return err
-			}
+		RunE: g.connected(func(c *cobra.Command, api *cluster, args []string) (err error) {
 			var r struct {
 				Used  *client.Quota `json:"used"`
 				Quota *client.Quota `json:"quota"`
@@ -139,7 +135,7 @@ the account, so it can take a while.`,
 				}
 				return l.name + "\t" + l.words(l.of(r.Used)) + "\t" + l.limitWords(r.Quota)
 			}))
-		},
+		}),
 	}
 }
 

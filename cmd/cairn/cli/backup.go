@@ -134,12 +134,3 @@ func newBackupVerifyCommand(g *global) *cobra.Command {
 	f.add(c)
 	return c
 }
-
-// result writes v as JSON if that is asked for, else a line.
-func (g *global) result(v any, line string) error {
-	if g.json {
-		return writeJSON(g.out, v)
-	}
-	_, err := fmt.Fprintln(g.out, line)
-	return err
-}

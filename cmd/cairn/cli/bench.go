@@ -74,15 +74,11 @@ depend on the host's current load. No cluster is needed.`,
 			if err != nil {
 				return err
 			}
-			if g.json {
-				return writeJSON(g.out, l)
-			}
-			printTable(g.out, func(w *tabwriter.Writer) {
+			return g.table(l, func(w *tabwriter.Writer) {
 				fmt.Fprintf(w, "MD5\t%s GB/s\t\n", short(l.MD5))
 				fmt.Fprintf(w, "SHA-256\t%s GB/s\t\n", short(l.SHA256))
 				fmt.Fprintf(w, "write of 4 KiB and fsync\t%s ms\t\n", short(l.Fsync))
 			})
-			return nil
 		},
 	}
 	c.Flags().StringVar(&dir, "dir", ".", "directory on the disk to measure")

@@ -99,10 +99,7 @@ SSE-S3, and print the servers' CPU time for both. The cluster must run with
 }
 
 func (g *global) showEncryptionCosts(costs []suite.EncryptionCost) error {
-	if g.json {
-		return writeJSON(g.out, costs)
-	}
-	printTable(g.out, func(w *tabwriter.Writer) {
+	return g.table(costs, func(w *tabwriter.Writer) {
 		fmt.Fprintf(w, "\tPLAIN\tSSE-S3\tUNIT\tCOST\tTARGET %d %%\n", suite.EncryptionBudget)
 		for _, c := range costs {
 			verdict := "OVER"
@@ -112,7 +109,6 @@ func (g *global) showEncryptionCosts(costs []suite.EncryptionCost) error {
 			fmt.Fprintf(w, "%s\t%.3g\t%.3g\t%s\t%+.0f %%\t%s\n", c.Name, c.Plain, c.Sealed, c.Unit, c.Cost, verdict)
 		}
 	})
-	return nil
 }
 
 func newBenchSlowCommand(g *global) *cobra.Command {

@@ -109,11 +109,7 @@ receives the request. Every node must have that key. Once the command has
 succeeded, you can remove the other root keys. With several root keys or with Vault,
 it therefore fails while a recovery could undo it, as when a node is down.`,
 		Example: "  cairn bucket key rewrap", Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			api, err := g.client()
-			if err != nil {
-				return err
-			}
+		RunE: g.connected(func(c *cobra.Command, api *cluster, _ []string) error {
 			all, err := api.RewrapKeys(c.Context())
 			if err != nil {
 				return err
@@ -121,11 +117,7 @@ it therefore fails while a recovery could undo it, as when a node is down.`,
 			if len(all) > 0 {
 				g.warnOfKey(&all[0]) // all have the same warning
 			}
-			if g.json {
-				return writeJSON(g.out, all)
-			}
-			_, err = fmt.Fprintf(g.out, "bucket keys wrapped by the first root key: %d\n", len(all))
-			return err
-		},
+			return g.resultf(all, "bucket keys wrapped by the first root key: %d", len(all))
+		}),
 	}
 }

@@ -32,15 +32,13 @@ incomplete uploads, their size, their accounted size after the minimums of the
 class, their size on disk, and the failures that they survive. The command reads the
 metadata of every object, so it can take a while.`,
 		Example: "  cairn bucket usage\n  cairn bucket usage photos --json", Args: cobra.MaximumNArgs(1),
-		RunE: func(c *cobra.Command, args []string) error { return runBucketUsage(c.Context(), g, args) },
+		RunE: g.connected(func(c *cobra.Command, api *cluster, args []string) error {
+			return runBucketUsage(c.Context(), g, api, args)
+		}),
 	}
 }
 
-func runBucketUsage(ctx context.Context, g *global, names []string) error {
-	api, err := g.client()
-	if err != nil {
-		return err
-	}
+func runBucketUsage(ctx context.Context, g *global, api *cluster, names []string) (err error) {
 	all := len(names) == 0
 	if all {
 		if names, err = api.ListBuckets(ctx); err != nil {

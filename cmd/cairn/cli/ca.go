@@ -24,11 +24,7 @@ func newCAShowCommand(g *global) *cobra.Command {
 	var pem bool
 	c := &cobra.Command{
 		Use: "show", Short: "Show the CA's fingerprint and expiry", Example: "  cairn ca show\n  cairn ca show --pem > cairn-ca.pem", Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			api, err := g.client()
-			if err != nil {
-				return err
-			}
+		RunE: g.connected(func(c *cobra.Command, api *cluster, _ []string) error {
 			ca, err := api.GetCA(c.Context())
 			if err != nil {
 				return err
@@ -37,7 +33,7 @@ func newCAShowCommand(g *global) *cobra.Command {
 				return writeEither(g, ca, ca.PEM)
 			}
 			return writeEither(g, ca, renderCA(ca))
-		},
+		}),
 	}
 	c.Flags().BoolVar(&pem, "pem", false, "print the certificate")
 	return c
@@ -62,11 +58,7 @@ if the command is interrupted.
 Mounts, contexts and Prometheus keep working with the fingerprint or certificate of
 one of the last three CAs. Give them the new one when you can.`,
 		Example: "  cairn ca rotate", Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			api, err := g.client()
-			if err != nil {
-				return err
-			}
+		RunE: g.connected(func(c *cobra.Command, api *cluster, _ []string) error {
 			ca, err := api.RotateCA(c.Context(), force)
 			if err == nil && !detach {
 				ca, err = g.awaitRotation(c.Context(), api)
@@ -75,7 +67,7 @@ one of the last three CAs. Give them the new one when you can.`,
 				return err
 			}
 			return writeEither(g, ca, renderCA(ca))
-		},
+		}),
 	}
 	c.Flags().BoolVar(&force, "force", false, "rotate even if that cuts off mounts of the first release")
 	c.Flags().BoolVar(&detach, "detach", false, "return without waiting for the nodes")

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/internal/cmderr"
 	"github.com/cairn-storage/cairn/store"
@@ -81,6 +83,17 @@ func (g *global) client() (*cluster, error) {
 		}
 	}
 	return direct.open(token)
+}
+
+// connected returns the RunE of a command that begins by finding the cluster.
+func (g *global) connected(run func(*cobra.Command, *cluster, []string) error) func(*cobra.Command, []string) error {
+	return func(c *cobra.Command, args []string) error {
+		api, err := g.client()
+		if err != nil {
+			return err
+		}
+		return run(c, api, args)
+	}
 }
 
 // clusterIn returns a client of the server that runs in dir.

@@ -90,15 +90,11 @@ func runDiskReplace(ctx context.Context, g *global, req client.ReplaceDiskReques
 	if done.GroupsUnreadable > 0 {
 		fmt.Fprintf(g.err, "warning: data in %d placement groups stays unreadable until the old disk returns or that data is deleted\n", done.GroupsUnreadable)
 	}
-	if g.json {
-		return writeJSON(g.out, done)
-	}
 	text := fmt.Sprintf("%s on %s is now disk %d", done.Path, done.Node, done.Disk)
 	if done.Disk == 0 {
 		text = fmt.Sprintf("disk %d of %s is given up", done.Replaces, done.Node)
 	} else if done.Replaces != 0 {
 		text += fmt.Sprintf(", replacing disk %d; `cairn status` shows the rebuild", done.Replaces)
 	}
-	_, err = fmt.Fprintln(g.out, text)
-	return err
+	return g.result(done, text)
 }

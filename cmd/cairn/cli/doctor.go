@@ -26,24 +26,16 @@ other hosts reach without TLS is a warning, and S3 is advice. Neither fails a ch
 and the setting acknowledge_no_tls silences them.`,
 		Example: "  cairn doctor\n  cairn doctor --json | jq '.[] | select(.ok | not)'",
 		Args:    cobra.NoArgs,
-		RunE:    func(c *cobra.Command, _ []string) error { return runDoctor(c.Context(), g) },
+		RunE:    g.connected(func(c *cobra.Command, api *cluster, _ []string) error { return runDoctor(c.Context(), g, api) }),
 	}
 }
 
-func runDoctor(ctx context.Context, g *global) error {
-	api, err := g.client()
-	if err != nil {
-		return err
-	}
+func runDoctor(ctx context.Context, g *global, api *cluster) error {
 	checks, err := api.Doctor(ctx)
 	if err != nil {
 		return err
 	}
-	if g.json {
-		err = writeJSON(g.out, checks)
-	} else {
-		_, err = g.out.Write([]byte(renderDoctor(checks, newPaint(g.out))))
-	}
+	err = writeEither(g, checks, renderDoctor(checks, newPaint(g.out)))
 	for _, c := range checks {
 		if !c.OK && err == nil {
 			err = cmderr.Exit(exitFailed)

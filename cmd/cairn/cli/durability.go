@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"fmt"
 	"strconv"
 	"time"
 
@@ -23,7 +22,7 @@ the model ignores. The default rates are published averages; use the flags to su
 your own.`,
 		Example: "  cairn durability\n  cairn durability --afr 0.04 --disk-repair 12h",
 		Args:    cobra.NoArgs,
-		RunE:    func(c *cobra.Command, _ []string) error { return runDurability(c.Context(), g, o) },
+		RunE:    g.connected(func(c *cobra.Command, api *cluster, _ []string) error { return runDurability(c.Context(), g, api, o) }),
 	}
 	rate := func(into **float64, name, usage string) {
 		c.Flags().Func(name, usage, func(s string) error {
@@ -48,18 +47,10 @@ your own.`,
 	return c
 }
 
-func runDurability(ctx context.Context, g *global, o client.DurabilityOptions) error {
-	api, err := g.client()
-	if err != nil {
-		return err
-	}
+func runDurability(ctx context.Context, g *global, api *cluster, o client.DurabilityOptions) error {
 	d, err := api.Durability(ctx, o)
 	if err != nil {
 		return err
 	}
-	if g.json {
-		return writeJSON(g.out, d)
-	}
-	_, err = fmt.Fprint(g.out, d.Text)
-	return err
+	return writeEither(g, d, d.Text)
 }

@@ -41,22 +41,14 @@ fixed size. If the account already has a filesystem of that name, nothing change
 With --encrypted, mounts encrypt file contents before sending them to the cluster.
 You cannot change this later.`,
 		Example: "  cairn fs create home\n  cairn fs create web --account alice --encrypted\n  cairn fs create scratch --throughput 100", Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			api, err := g.client()
-			if err != nil {
-				return err
-			}
+		RunE: g.connected(func(c *cobra.Command, api *cluster, args []string) error {
 			q.Name = args[0]
 			f, err := api.CreateFilesystem(c.Context(), q)
 			if err != nil {
 				return err
 			}
-			if g.json {
-				return writeJSON(g.out, f)
-			}
-			_, err = fmt.Fprintf(g.out, "filesystem %s (%s) is ready in account %s\n", f.Name, f.ID, f.Account)
-			return err
-		},
+			return g.resultf(f, "filesystem %s (%s) is ready in account %s", f.Name, f.ID, f.Account)
+		}),
 	}
 	addNewFilesystemFlags(c, &q)
 	c.Flags().StringVar(&q.Throughput, "throughput", "", "limit in MiB/s, bursting (scales with size) or elastic (default elastic: no limit)")

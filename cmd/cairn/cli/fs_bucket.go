@@ -38,11 +38,7 @@ by default as the directory's owner.`,
 			if err != nil {
 				return err
 			}
-			if g.json {
-				return writeJSON(g.out, b)
-			}
-			_, err = fmt.Fprintf(g.out, "s3://%s is %s:%s, as user %d and group %d\n", b.Bucket, name, plain(b.Path), b.UID, b.GID)
-			return err
+			return g.resultf(b, "s3://%s is %s:%s, as user %d and group %d", b.Bucket, name, plain(b.Path), b.UID, b.GID)
 		},
 	}
 	c.Flags().StringVar(&q.Bucket, "bucket", "", "name of the bucket (required)")

@@ -52,5 +52,5 @@ func (w *treeWork) clone(ctx context.Context, name, snapshot, src, dst string) e
 		return err
 	}
 	bytes, inodes := w.progress.Bytes.Load(), w.progress.Inodes.Load()
-	return w.done(map[string]uint64{"bytes": bytes, "inodes": inodes}, "cloned %s to %s: %s", plain(src), plain(dst), treeSize(bytes, inodes))
+	return w.resultf(map[string]uint64{"bytes": bytes, "inodes": inodes}, "cloned %s to %s: %s", plain(src), plain(dst), treeSize(bytes, inodes))
 }

@@ -66,7 +66,7 @@ func (w *treeWork) exportTree(ctx context.Context, f *client.Filesystem, snapsho
 	if err != nil {
 		return err
 	}
-	return w.done(b, "exported %s as %s: %s", f.Name, b.ID, treeSize(b.Bytes, b.Inodes))
+	return w.resultf(b, "exported %s as %s: %s", f.Name, b.ID, treeSize(b.Bytes, b.Inodes))
 }
 
 func newFSImportCommand(g *global) *cobra.Command {
@@ -121,5 +121,5 @@ func (w *treeWork) importTree(ctx context.Context, from *backup.Archive, b *back
 		return err
 	}
 	f.Bytes, f.Inodes = b.Bytes, b.Inodes
-	return w.done(f, "imported %s as %s (%s): %s", b.ID, f.Name, f.ID, treeSize(f.Bytes, f.Inodes))
+	return w.resultf(f, "imported %s as %s (%s): %s", b.ID, f.Name, f.ID, treeSize(f.Bytes, f.Inodes))
 }

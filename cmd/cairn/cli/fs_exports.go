@@ -81,7 +81,7 @@ func (w *treeWork) verifyBackup(ctx context.Context, f *archiveFlags, url string
 	if stop(); err != nil {
 		return err
 	}
-	return w.done(b, "%s is complete and undamaged", b.ID)
+	return w.resultf(b, "%s is complete and undamaged", b.ID)
 }
 
 func (w *treeWork) deleteBackup(ctx context.Context, f *archiveFlags, url string) error {
@@ -95,5 +95,5 @@ func (w *treeWork) deleteBackup(ctx context.Context, f *archiveFlags, url string
 	if err := archive.Delete(ctx, id); err != nil {
 		return err
 	}
-	return w.done(okResult, "deleted %s", id)
+	return w.resultf(okResult, "deleted %s", id)
 }

@@ -34,11 +34,7 @@ reports the progress.`,
 			if err != nil {
 				return err
 			}
-			if g.json {
-				return writeJSON(g.out, r)
-			}
-			_, err = fmt.Fprintf(g.out, "replicating %s to %s\n", r.From, r.To)
-			return err
+			return g.resultf(r, "replicating %s to %s", r.From, r.To)
 		},
 	}
 	c.Flags().StringVar(&q.To, "to", "", "name of the replica, a new or unused filesystem (required unless --end)")

@@ -19,11 +19,7 @@ func newFSShowCommand(g *global) *cobra.Command {
 any host. The line uses the default profile in root's ~/.aws/credentials; add
 profile=NAME to its options to use another one.`,
 		Example: "  cairn fs show home\n  cairn fs show home --json | jq -r .fstab >>/etc/fstab", Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			api, err := g.client()
-			if err != nil {
-				return err
-			}
+		RunE: g.connected(func(c *cobra.Command, api *cluster, args []string) error {
 			f, err := api.GetFilesystem(c.Context(), args[0])
 			if err != nil {
 				return err
@@ -40,7 +36,7 @@ profile=NAME to its options to use another one.`,
 				}
 			})
 			return nil
-		},
+		}),
 	}
 }
 

@@ -18,21 +18,13 @@ does not depend on the filesystem's size. Every mount shows the snapshot read-on
 under .snapshots, a hidden directory in its root. Writes to files that have been
 neither closed nor synced may be missing from it.`,
 		Example: "  cairn fs snapshot home --name before-upgrade\n  cp -a /srv/home/.snapshots/before-upgrade/alice /srv/home/alice.old", Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			api, err := g.client()
-			if err != nil {
-				return err
-			}
+		RunE: g.connected(func(c *cobra.Command, api *cluster, args []string) error {
 			s, err := api.CreateFilesystemSnapshot(c.Context(), args[0], q)
 			if err != nil {
 				return err
 			}
-			if g.json {
-				return writeJSON(g.out, s)
-			}
-			_, err = fmt.Fprintln(g.out, plain(s.Name))
-			return err
-		},
+			return g.result(s, plain(s.Name))
+		}),
 	}
 	c.Flags().StringVar(&q.Name, "name", "", "name of the snapshot (default the current UTC time)")
 	return c

@@ -17,11 +17,7 @@ immediate, because each directory stores the totals of its tree. Holes are not
 counted. A file with several hard links is counted in the directory where it was
 created, or to which that link was last moved.`,
 		Example: "  cairn fs du home:/alice/photos", Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			api, err := g.client()
-			if err != nil {
-				return err
-			}
+		RunE: g.connected(func(c *cobra.Command, api *cluster, args []string) error {
 			name, path, _ := strings.Cut(args[0], ":")
 			s, err := api.PathUsage(c.Context(), name, path)
 			if err != nil {
@@ -36,7 +32,7 @@ created, or to which that link was last moved.`,
 			}
 			_, err = fmt.Fprintln(g.out)
 			return err
-		},
+		}),
 	}
 }
 
@@ -88,11 +84,7 @@ quota it fails with "No space left on device".`,
 			if err := api.UpdateFileLimits(c.Context(), name, q); err != nil {
 				return err
 			}
-			if g.json {
-				return writeJSON(g.out, okResult)
-			}
-			_, err = fmt.Fprintln(g.out, "set the quota of "+args[0])
-			return err
+			return g.result(okResult, "set the quota of "+args[0])
 		},
 	}
 	c.Flags().StringVar(&data, "data", "", "maximum size, such as 10GiB; 0 means no limit (default unchanged)")

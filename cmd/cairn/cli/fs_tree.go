@@ -99,12 +99,3 @@ func (w *treeWork) follow(what string) (stop func()) {
 func treeSize(bytes, inodes uint64) string {
 	return fmt.Sprintf("%s in %d inodes", size(bytes), inodes)
 }
-
-// done prints the result, as JSON or as a line.
-func (w *treeWork) done(result any, format string, args ...any) error {
-	if w.json {
-		return writeJSON(w.out, result)
-	}
-	_, err := fmt.Fprintf(w.out, format+"\n", args...)
-	return err
-}

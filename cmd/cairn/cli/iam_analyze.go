@@ -26,11 +26,7 @@ The exit code is 1 if there is any such access, and 0 if there is none or a sett
 blocks it.`,
 		Example: "  cairn iam analyze\n  cairn iam analyze --account alice\n  cairn iam analyze arn:aws:s3:::photos",
 		Args:    cobra.MaximumNArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			api, err := g.client()
-			if err != nil {
-				return err
-			}
+		RunE: g.connected(func(c *cobra.Command, api *cluster, args []string) error {
 			r, err := api.AnalyzeAccess(c.Context(), account, strings.Join(args, ""))
 			if err != nil {
 				return err
@@ -44,7 +40,7 @@ blocks it.`,
 				return cmderr.Exit(exitFailed)
 			}
 			return err
-		},
+		}),
 	}
 	c.Flags().StringVar(&account, "account", "", "account name or ID to analyze (default all)")
 	return c

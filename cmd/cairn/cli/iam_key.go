@@ -21,11 +21,7 @@ func newKeyAddCommand(g *global) *cobra.Command {
 
 With --import, add an existing key instead. Its secret is read from standard input.`,
 		Example: "  cairn iam key add alice >> ~/.aws/credentials\n  cairn iam key add alice --import app-key < secret.txt", Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			api, err := g.client()
-			if err != nil {
-				return err
-			}
+		RunE: g.connected(func(c *cobra.Command, api *cluster, args []string) error {
 			if c.Flags().Changed("import") {
 				return g.importKey(c.Context(), api, args[0], id)
 			}
@@ -33,12 +29,8 @@ With --import, add an existing key instead. Its secret is read from standard inp
 			if err != nil {
 				return err
 			}
-			if g.json {
-				return writeJSON(g.out, k)
-			}
-			_, err = fmt.Fprintf(g.out, "[%s]\naws_access_key_id = %s\naws_secret_access_key = %s\n", k.Account, k.ID, k.Secret)
-			return err
-		},
+			return g.resultf(k, "[%s]\naws_access_key_id = %s\naws_secret_access_key = %s", k.Account, k.ID, k.Secret)
+		}),
 	}
 	c.Flags().StringVar(&id, "import", "", "ID of an existing access key to add (default none)")
 	return c

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"fmt"
 	"net/url"
 
 	"github.com/spf13/cobra"
@@ -14,21 +13,13 @@ func newMFAAddCommand(g *global) *cobra.Command {
 require its codes. Enter the seed into an authenticator app (time-based, six
 digits). The seed is shown only once.`,
 		Example: "  cairn iam mfa add alice", Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			api, err := g.client()
-			if err != nil {
-				return err
-			}
+		RunE: g.connected(func(c *cobra.Command, api *cluster, args []string) error {
 			d, err := api.CreateMFADevice(c.Context(), args[0])
 			if err != nil {
 				return err
 			}
-			if g.json {
-				return writeJSON(g.out, d)
-			}
-			_, err = fmt.Fprintf(g.out, "serial  %s\nseed    %s\nlink    otpauth://totp/Cairn:%s?secret=%[2]s&issuer=Cairn\n", d.Serial, d.Seed, url.PathEscape(d.Account))
-			return err
-		},
+			return g.resultf(d, "serial  %s\nseed    %s\nlink    otpauth://totp/Cairn:%s?secret=%[2]s&issuer=Cairn", d.Serial, d.Seed, url.PathEscape(d.Account))
+		}),
 	}
 }
 

@@ -99,9 +99,6 @@ func runJoin(ctx context.Context, g *global, cfg *config.Config, token string, o
 		return err
 	}
 	warnOfOwner(g, cfg)
-	if g.json {
-		return writeJSON(g.out, joined{Node: id.Name, ID: uint32(id.Node), Zone: id.Zone, Dir: cfg.Dir})
-	}
-	_, err = fmt.Fprintf(g.out, "joined as node %d (%s in zone %s); run it with %s\n", id.Node, id.Name, id.Zone, o.startCommand())
-	return err
+	return g.resultf(joined{Node: id.Name, ID: uint32(id.Node), Zone: id.Zone, Dir: cfg.Dir},
+		"joined as node %d (%s in zone %s); run it with %s", id.Node, id.Name, id.Zone, o.startCommand())
 }

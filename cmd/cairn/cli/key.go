@@ -42,21 +42,13 @@ func newMasterKeyCreateCommand(g *global) *cobra.Command {
 key use alias/aws/ebs and alias/aws/elasticfilesystem, which are created
 automatically.`,
 		Example: "  cairn key create backups", Args: cobra.MaximumNArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			api, err := g.client()
-			if err != nil {
-				return err
-			}
+		RunE: g.connected(func(c *cobra.Command, api *cluster, args []string) error {
 			k, err := api.CreateKMSKey(c.Context(), inAccount(c), client.CreateKMSKeyRequest{Alias: strings.Join(args, "")})
 			if err != nil {
 				return err
 			}
-			if g.json {
-				return writeJSON(g.out, k)
-			}
-			_, err = fmt.Fprintln(g.out, k.ID)
-			return err
-		},
+			return g.result(k, k.ID)
+		}),
 	}
 }
 
@@ -79,27 +71,19 @@ func newMasterKeyListCommand(g *global) *cobra.Command {
 func newMasterKeyActionCommand(g *global, call func(*client.Client, context.Context, string, string) (*client.KMSKey, error), action, short, long string) *cobra.Command {
 	return &cobra.Command{
 		Use: action + " KEY", Short: short, Long: long, Example: "  cairn key " + action + " backups", Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			api, err := g.client()
-			if err != nil {
-				return err
-			}
+		RunE: g.connected(func(c *cobra.Command, api *cluster, args []string) error {
 			k, err := call(api.Client, c.Context(), inAccount(c), args[0])
 			if err != nil {
 				return err
 			}
 			return g.showKey(args[0], k)
-		},
+		}),
 	}
 }
 
 // showKey tells what has become of a key.
 func (g *global) showKey(name string, k *client.KMSKey) error {
-	if g.json {
-		return writeJSON(g.out, k)
-	}
-	_, err := fmt.Fprintf(g.out, "%s: %s, version %d\n", name, keyState(k), max(int(k.Version), k.Versions))
-	return err
+	return g.resultf(k, "%s: %s, version %d", name, keyState(k), max(int(k.Version), k.Versions))
 }
 
 func keyState(k *client.KMSKey) string {
@@ -117,17 +101,13 @@ func newMasterKeyDeleteCommand(g *global) *cobra.Command {
 filesystems and objects that it protects are then lost. Until then, "cairn key
 enable" cancels the deletion.`,
 		Example: "  cairn key delete backups --days 30", Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			api, err := g.client()
-			if err != nil {
-				return err
-			}
+		RunE: g.connected(func(c *cobra.Command, api *cluster, args []string) error {
 			k, err := api.DeleteKMSKey(c.Context(), inAccount(c), args[0], days)
 			if err != nil {
 				return err
 			}
 			return g.showKey(args[0], k)
-		},
+		}),
 	}
 	c.Flags().IntVar(&days, "days", 30, "waiting period in days, 7 to 30")
 	return c

@@ -15,16 +15,12 @@ func list[T any](g *global, fetch func(*cluster) ([]T, error), heads string, row
 	if err != nil {
 		return err
 	}
-	if g.json {
-		return writeJSON(g.out, all)
-	}
-	printTable(g.out, func(w *tabwriter.Writer) {
+	return g.table(all, func(w *tabwriter.Writer) {
 		fmt.Fprintln(w, heads)
 		for i := range all {
 			fmt.Fprintln(w, row(&all[i]))
 		}
 	})
-	return nil
 }
 
 // okResult is the JSON output of a command that has no other result.

@@ -126,13 +126,9 @@ func (g *global) sayMounted(m *mountd.Result) error {
 	if g.json && m.Event != "" {
 		return json.NewEncoder(g.out).Encode(m)
 	}
-	if g.json {
-		return writeJSON(g.out, m)
-	}
 	text := fmt.Sprintf("mounted %s on %s; unmount it with `cairn umount %s`", m.Filesystem, m.Dir, m.Dir)
 	if m.Log != "" {
 		text += "; log: " + m.Log
 	}
-	_, err := fmt.Fprintln(g.out, text)
-	return err
+	return g.result(m, text)
 }

@@ -42,23 +42,16 @@ func group(name, short string) *cobra.Command {
 func newNodeListCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List zones and nodes", Example: "  cairn node list --json", Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error { return runNodeList(c.Context(), g) },
+		RunE: g.connected(func(c *cobra.Command, api *cluster, _ []string) error { return runNodeList(c.Context(), g, api) }),
 	}
 }
 
-func runNodeList(ctx context.Context, g *global) error {
-	api, err := g.client()
-	if err != nil {
-		return err
-	}
+func runNodeList(ctx context.Context, g *global, api *cluster) error {
 	zones, err := api.ListZones(ctx)
 	if err != nil {
 		return err
 	}
-	if g.json {
-		return writeJSON(g.out, zones)
-	}
-	printTable(g.out, func(w *tabwriter.Writer) {
+	return g.table(zones, func(w *tabwriter.Writer) {
 		fmt.Fprintln(w, "NODE\tZONE\tSTATE\tDISKS\tVERSION\tADDRESS")
 		for _, z := range zones {
 			for _, n := range z.Nodes {
@@ -66,7 +59,6 @@ func runNodeList(ctx context.Context, g *global) error {
 			}
 		}
 	})
-	return nil
 }
 
 // nodeCall is a client method that acts on a node or a zone.
@@ -92,10 +84,6 @@ func runAct(ctx context.Context, g *global, call nodeCall, name string) error {
 	if err != nil {
 		return err
 	}
-	if g.json {
-		return writeJSON(g.out, done)
-	}
 	past := map[string]string{"kill": "killed", "start": "started", "remove": "removed"}[done.Action]
-	_, err = fmt.Fprintf(g.out, "%s %s\n", past, strings.Join(done.Nodes, ", "))
-	return err
+	return g.result(done, past+" "+strings.Join(done.Nodes, ", "))
 }

@@ -3,11 +3,13 @@ package cli
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"os/exec"
 	"strings"
 	"syscall"
+	"text/tabwriter"
 	"unicode"
 
 	"golang.org/x/sys/unix"
@@ -23,6 +25,23 @@ func writeJSON(w io.Writer, v any) error {
 	e := json.NewEncoder(w)
 	e.SetIndent("", "  ")
 	return e.Encode(v)
+}
+
+// result writes v as JSON if that is asked for, else a line.
+func (g *global) result(v any, line string) error { return writeEither(g, v, line+"\n") }
+
+// resultf is result with a formatted line.
+func (g *global) resultf(v any, format string, args ...any) error {
+	return g.result(v, fmt.Sprintf(format, args...))
+}
+
+// table writes v as JSON if that is asked for, else a table.
+func (g *global) table(v any, fill func(*tabwriter.Writer)) error {
+	if g.json {
+		return writeJSON(g.out, v)
+	}
+	printTable(g.out, fill)
+	return nil
 }
 
 // plain returns a user's text as an operator's terminal may have it: on its line, and

@@ -31,16 +31,12 @@ compare it. The object and the bucket are deleted afterwards. The requests reach
 through the admin API. "helm test" runs this command.`,
 		Example: "  cairn ready --wait 2m && cairn probe",
 		Args:    cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			api, err := g.client()
-			if err != nil {
-				return err
-			}
+		RunE: g.connected(func(c *cobra.Command, api *cluster, _ []string) error {
 			if err := probeObject(c.Context(), api.Client); err != nil {
 				return err
 			}
 			return writeEither(g, map[string]int{"bytes": probeSize}, "wrote an object of 4 MiB and read it back intact\n")
-		},
+		}),
 	}
 }
 

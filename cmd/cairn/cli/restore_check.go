@@ -23,15 +23,11 @@ unreadable" may be intact: do not delete it. The command changes nothing. The ex
 is 1 if anything is listed, other than volumes that are only marked impaired.`,
 		Example: "  cairn restore check\n  cairn restore check --json | jq '.dangling[] | select(.gone)'",
 		Args:    cobra.NoArgs,
-		RunE:    func(c *cobra.Command, _ []string) error { return runRestoreCheck(c.Context(), g) },
+		RunE:    g.connected(func(c *cobra.Command, api *cluster, _ []string) error { return runRestoreCheck(c.Context(), g, api) }),
 	}
 }
 
-func runRestoreCheck(ctx context.Context, g *global) error {
-	api, err := g.client()
-	if err != nil {
-		return err
-	}
+func runRestoreCheck(ctx context.Context, g *global, api *cluster) error {
 	var state atomic.Pointer[client.RestoreCheck]
 	state.Store(&client.RestoreCheck{})
 	stop := showProgress(g.err, func() string {

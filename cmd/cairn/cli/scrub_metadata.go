@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"fmt"
-	"io"
 	"slices"
 	"text/tabwriter"
 	"time"
@@ -23,11 +22,7 @@ func runMetadataScrub(ctx context.Context, g *global, wait bool) error {
 	if err != nil {
 		return err
 	}
-	if g.json {
-		err = writeJSON(g.out, groups)
-	} else {
-		_, err = io.WriteString(g.out, renderMetadataScrubs(groups, time.Now()))
-	}
+	err = writeEither(g, groups, renderMetadataScrubs(groups, time.Now()))
 	if err != nil || !wait {
 		return err
 	}

@@ -25,17 +25,13 @@ still survive, the progress of background work, and each current problem with a
 suggested fix.`,
 		Example: "  cairn status\n  cairn status --watch 2s\n  cairn status --json | jq .verdict",
 		Args:    cobra.NoArgs,
-		RunE:    func(c *cobra.Command, _ []string) error { return runStatus(c.Context(), g, o) },
+		RunE:    g.connected(func(c *cobra.Command, api *cluster, _ []string) error { return runStatus(c.Context(), g, api, o) }),
 	}
 	c.Flags().DurationVar(&o.watch, "watch", 0, "refresh at this interval until interrupted (default print once)")
 	return c
 }
 
-func runStatus(ctx context.Context, g *global, o statusOptions) error {
-	api, err := g.client()
-	if err != nil {
-		return err
-	}
+func runStatus(ctx context.Context, g *global, api *cluster, o statusOptions) error {
 	p := newPaint(g.out)
 	for {
 		s, err := api.Status(ctx)

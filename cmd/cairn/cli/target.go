@@ -60,11 +60,7 @@ url=. Non-public addresses must be allowed by the egress_allow setting.`,
 			if err != nil {
 				return err
 			}
-			if g.json {
-				return writeJSON(g.out, t)
-			}
-			_, err = fmt.Fprintf(g.out, "%s of %s: %s at %s\n", t.Name, t.Account, t.Kind, t.Address)
-			return err
+			return g.resultf(t, "%s of %s: %s at %s", t.Name, t.Account, t.Kind, t.Address)
 		},
 	}
 	c.Flags().StringVar(&secrets, "secrets", "", "file of NAME=VALUE secrets; - reads standard input (default none)")
@@ -152,15 +148,11 @@ func newTargetRemoveCommand(g *global, account *targetAccount) *cobra.Command {
 		Use: "remove NAME", Short: "Remove a target",
 		Long:    `Remove a target. Buckets that still refer to it treat it as unreachable.`,
 		Example: "  cairn target remove thumbnails", Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			api, err := g.client()
-			if err != nil {
-				return err
-			}
+		RunE: g.connected(func(c *cobra.Command, api *cluster, args []string) error {
 			if err := api.DeleteTarget(c.Context(), string(*account), args[0]); err != nil || !g.json {
 				return err
 			}
 			return writeJSON(g.out, okResult)
-		},
+		}),
 	}
 }

@@ -16,11 +16,7 @@ func newNodeTokenCommand(g *global) *cobra.Command {
 		Short:   "Create a join token for new nodes",
 		Example: "  cairn node token --valid 1h --single-use | ssh b1 cairn join - --config /etc/cairn/node.yaml --once",
 		Args:    cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			api, err := g.client()
-			if err != nil {
-				return err
-			}
+		RunE: g.connected(func(c *cobra.Command, api *cluster, _ []string) error {
 			create := (*client.Client).CreateJoinToken
 			if once {
 				create = (*client.Client).CreateSingleUseJoinToken
@@ -30,7 +26,7 @@ func newNodeTokenCommand(g *global) *cobra.Command {
 				return err
 			}
 			return g.result(t, t.Token)
-		},
+		}),
 	}
 	c.Flags().DurationVar(&life, "valid", 24*time.Hour, "lifetime of the token")
 	c.Flags().BoolVar(&once, "single-use", false, "admit only one node")
@@ -68,17 +64,13 @@ func newMetricsCommand(g *global) *cobra.Command {
 		Use: "token", Short: "Print the token with which Prometheus scrapes every node",
 		Long:    `Print the bearer token that opens /metrics on every node, and nothing else. It also works without a quorum.`,
 		Example: "  cairn metrics token > /etc/prometheus/cairn-token", Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			api, err := g.client()
-			if err != nil {
-				return err
-			}
+		RunE: g.connected(func(c *cobra.Command, api *cluster, _ []string) error {
 			t, err := api.MetricsToken(c.Context(), rotate)
 			if err != nil {
 				return err
 			}
 			return g.result(t, t.Token)
-		},
+		}),
 	}
 	token.Flags().BoolVar(&rotate, "rotate", false, "replace the token first; the former one stops working")
 	c := group("metrics", "Give Prometheus access to the metrics")

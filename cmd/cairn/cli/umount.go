@@ -45,11 +45,7 @@ mounted.`,
 			if lost != nil {
 				return fmt.Errorf("%s is unmounted, but %v", m.Dir, lost) // not wrapped: the exit code is 1 whatever the cause
 			}
-			if g.json {
-				return writeJSON(g.out, okResult)
-			}
-			_, err = fmt.Fprintf(g.out, "unmounted %s from %s\n", m.Source, m.Dir)
-			return err
+			return g.resultf(okResult, "unmounted %s from %s", m.Source, m.Dir)
 		},
 	}
 	c.Flags().BoolVar(&force, "force", false, "detach the directory even if files are in use")

@@ -64,11 +64,7 @@ func newVolumeModifyCommand(g *global) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if g.json {
-				return writeJSON(g.out, v)
-			}
-			_, err = fmt.Fprintf(g.out, "%s is %s with %s\n", args[0], v.Type, volumeLimits(v, " and "))
-			return err
+			return g.resultf(v, "%s is %s with %s", args[0], v.Type, volumeLimits(v, " and "))
 		},
 	}
 	f.performance(c, true)
@@ -93,11 +89,7 @@ func newVolumeSnapshotCommand(g *global) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if g.json {
-				return writeJSON(g.out, s)
-			}
-			_, err = fmt.Fprintln(g.out, s.ID)
-			return err
+			return g.result(s, s.ID)
 		},
 	}
 	c.Flags().StringVar(&x.Name, "name", "", "name for use in VOLUME@NAME, stored as the tag Name (default none)")

@@ -74,11 +74,8 @@ func (g *global) export(ctx context.Context, archive *transfer.Archive, snap *tr
 	if err != nil {
 		return err
 	}
-	if g.json {
-		return writeJSON(g.out, exportResult{*snap, p.Read.Load(), p.Sent.Load()})
-	}
-	_, err = fmt.Fprintf(g.out, "exported %s of %s: %s read, %s sent\n", snap.ID, cmp.Or(snap.Name, snap.Volume), size(uint64(p.Read.Load())), size(uint64(p.Sent.Load())))
-	return err
+	return g.resultf(exportResult{*snap, p.Read.Load(), p.Sent.Load()},
+		"exported %s of %s: %s read, %s sent", snap.ID, cmp.Or(snap.Name, snap.Volume), size(uint64(p.Read.Load())), size(uint64(p.Sent.Load())))
 }
 
 // find returns the snapshot, which must be one of a volume.

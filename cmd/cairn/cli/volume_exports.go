@@ -33,16 +33,12 @@ func newExportsListCommand(g *global) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if g.json {
-				return writeJSON(g.out, all)
-			}
-			printTable(g.out, func(w *tabwriter.Writer) {
+			return g.table(all, func(w *tabwriter.Writer) {
 				fmt.Fprintln(w, "SNAPSHOT\tVOLUME\tTAKEN\tSIZE\tDATA\tSTATE\tDESCRIPTION")
 				for _, x := range all {
 					fmt.Fprintf(w, "%s\t%s\t%s\t%d GiB\t%s\t%s\t%s\n", x.Export, cmp.Or(x.Name, x.Volume), x.Taken.Format(time.RFC3339), x.SizeGiB, size(uint64(x.Data)), x.State, x.Description)
 				}
 			})
-			return nil
 		},
 	}
 	f.add(c)
@@ -76,11 +72,7 @@ func newExportsVerifyCommand(g *global) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if g.json {
-				return writeJSON(g.out, x)
-			}
-			_, err = fmt.Fprintf(g.out, "%s is complete and undamaged\n", x.Export)
-			return err
+			return g.resultf(x, "%s is complete and undamaged", x.Export)
 		},
 	}
 	f.add(c)
@@ -140,9 +132,5 @@ func (g *global) clean(ctx context.Context, archive *transfer.Archive) error {
 	if err != nil {
 		return err
 	}
-	if g.json {
-		return writeJSON(g.out, done)
-	}
-	_, err = fmt.Fprintf(g.out, "deleted %d objects, %s\n", done.Objects, size(uint64(done.Bytes)))
-	return err
+	return g.resultf(done, "deleted %d objects, %s", done.Objects, size(uint64(done.Bytes)))
 }

@@ -138,17 +138,13 @@ or stopped if the device's process has died. "cairn volume map" starts it again.
 			for _, d := range blockdev.List() {
 				all = append(all, mapd.Describe(d))
 			}
-			if g.json {
-				return writeJSON(g.out, all)
-			}
-			printTable(g.out, func(w *tabwriter.Writer) {
+			return g.table(all, func(w *tabwriter.Writer) {
 				fmt.Fprintln(w, "NAME\tDEVICE\tSIZE\tMODE\tSTATE\tNODE\tPATH")
 				for _, m := range all {
 					mode := map[bool]string{false: "rw", true: "ro"}[m.ReadOnly]
 					fmt.Fprintf(w, "%s\t%s\t%d GiB\t%s\t%s\t%s\t%s\n", m.Name, m.Device, m.SizeBytes>>30, mode, m.State, orDash(m.Node), m.Path)
 				}
 			})
-			return nil
 		},
 	}
 }

@@ -32,11 +32,7 @@ in its export name, as in db:node1, or otherwise its IP address. When the comman
 returns, no request that the new state forbids is still running.`,
 		Example: "  cairn volume reserve db register --host node1 --key 1\n  cairn volume reserve db preempt --host node1 --key 1 --other 2 --type write-exclusive-registrants-only",
 		Args:    cobra.RangeArgs(1, 2),
-		RunE: func(c *cobra.Command, args []string) error {
-			api, err := g.client()
-			if err != nil {
-				return err
-			}
+		RunE: g.connected(func(c *cobra.Command, api *cluster, args []string) (err error) {
 			var now *client.Reservations
 			if len(args) == 1 {
 				now, err = api.GetReservations(c.Context(), args[0])
@@ -48,7 +44,7 @@ returns, no request that the new state forbids is still running.`,
 				return err
 			}
 			return g.showReservations(now)
-		},
+		}),
 	}
 	c.Flags().StringVar(&x.Host, "host", "", "host that performs the step (required with STEP)")
 	c.Flags().StringVar(&x.Key, "key", "", "the host's reservation key, a number (required with STEP)")

@@ -41,11 +41,7 @@ period wins.`,
 			if _, err := api.CreateRetentionRule(c.Context(), x); err != nil {
 				return err
 			}
-			if g.json {
-				return writeJSON(g.out, x)
-			}
-			_, err = fmt.Fprintf(g.out, "added retention rule %s\n", x.Name)
-			return err
+			return g.resultf(x, "added retention rule %s", x.Name)
 		},
 	}
 	c.Flags().StringVar(&tag, "tag", "", "apply only to resources with this tag, KEY=VALUE (default all)")

@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"crypto/rand"
-	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -34,11 +33,7 @@ the command, or delete it to free its space.`,
 			if err != nil {
 				return err
 			}
-			if g.json {
-				return writeJSON(g.out, previous)
-			}
-			_, err = fmt.Fprintf(g.out, "reverted %s to %s; its previous state is %s@%s\n", volume, snapshot, volume, previous.ID)
-			return err
+			return g.resultf(previous, "reverted %s to %s; its previous state is %s@%s", volume, snapshot, volume, previous.ID)
 		},
 	}
 	c.Flags().StringVar(&token, "request-id", "", "any text; commands with the same one revert only once (default random)")

@@ -43,11 +43,7 @@ newest --keep, or those older than --keep-for. It never deletes other snapshots.
 			if _, err := api.CreateSchedule(c.Context(), x); err != nil {
 				return err
 			}
-			if g.json {
-				return writeJSON(g.out, x)
-			}
-			_, err = fmt.Fprintf(g.out, "added schedule %s; the first snapshots are taken within ten minutes\n", x.Name)
-			return err
+			return g.resultf(x, "added schedule %s; the first snapshots are taken within ten minutes", x.Name)
 		},
 	}
 	c.Flags().StringVar(&tag, "tag", "", "tag that selects the volumes, KEY=VALUE (required)")

@@ -29,17 +29,13 @@ func newVolumeShowCommand(g *global) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if g.json {
-				return writeJSON(g.out, v)
-			}
-			printTable(g.out, func(w *tabwriter.Writer) {
+			return g.table(v, func(w *tabwriter.Writer) {
 				for _, row := range volumeRows(v) {
 					if row[1] != "" {
 						fmt.Fprintf(w, "%s\t%s\n", row[0], row[1])
 					}
 				}
 			})
-			return nil
 		},
 	}
 }
