@@ -8,7 +8,7 @@ import (
 
 	"github.com/cairn-storage/cairn/fileapi/diskcache"
 	"github.com/cairn-storage/cairn/fileapi/mount"
-	"github.com/cairn-storage/cairn/node"
+	"github.com/cairn-storage/cairn/internal/version"
 )
 
 // Caching is what a mount keeps on its machine.
@@ -31,7 +31,7 @@ func (c Caching) over(was Caching) Caching {
 // its own there, as two may give a blob the same id.
 func (m *mounted) engine() (cfg mount.Config, err error) {
 	c := m.terms.Caching
-	cfg = mount.Config{Store: m.cluster, FS: m.cluster.NS(), Key: m.cluster.DataKey(), Version: node.Version, Logger: m.log, Strict: c.Strict, WriteBehind: c.WriteBehind}
+	cfg = mount.Config{Store: m.cluster, FS: m.cluster.NS(), Key: m.cluster.DataKey(), Version: version.Build, Logger: m.log, Strict: c.Strict, WriteBehind: c.WriteBehind}
 	if m.sup != nil { // exports and imports have no supervisor
 		cfg.Ledger = m.sup.ledger
 	}
