@@ -33,22 +33,27 @@ func (v *Volume) survey(ctx context.Context, s *server) (err error) {
 	return err
 }
 
-// heedClaim fences the volume for good if pods of another host have had it since it was opened.
+// heedClaim fences the volume for good if its own pods have lost it, or those of another host have
+// had it since it was opened.
 func (v *Volume) heedClaim(now *nbd.Claim) {
 	if now == nil {
 		return
 	}
-	if now.Holder != "" || missedPods(v.Status().Claim, now) {
+	if now.Lost || now.Holder != "" || missedPods(v.Status().Claim, now) {
 		v.fenced.Store(true)
-		v.cfg.Logger.Warn("pods have taken the volume over; all requests fail until it is unmapped and mapped again")
+		v.cfg.Logger.Warn("another host has taken the volume over; all requests fail until it is unmapped and mapped again")
 	}
 }
 
 // missedPods reports whether pods may have come and gone between two claims.
 func missedPods(opened, now *nbd.Claim) bool {
 	if opened == nil {
-		return false
+		return now.LastPod > 0 // it was opened before cluster version 4
 	}
+	if now.LastPod > opened.Generation {
+		return true
+	}
+	// Before that version, the idle key is the only trace of pods.
 	changes := now.Generation - opened.Generation
 	if now.Idle {
 		return changes > 0

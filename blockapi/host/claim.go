@@ -12,7 +12,7 @@ import (
 
 // claimOf describes a volume's reservations to a client on host.
 func claimOf(r *machine.Reservations, host string) *nbd.Claim {
-	claim := &nbd.Claim{Generation: r.Generation}
+	claim := &nbd.Claim{Generation: r.Generation, LastPod: r.LastPod, Lost: machine.IsIncarnation(host) && !r.Holds(host)}
 	idle := false
 	for _, h := range r.Hosts {
 		if r.Holds(h.Host) && !r.May(host, false) {
@@ -22,6 +22,8 @@ func claimOf(r *machine.Reservations, host string) *nbd.Claim {
 		case h.Idle() && (r.Holds(h.Host) || r.Type == machine.ReservedNot):
 			idle = true
 		case !r.Holds(h.Host):
+		case h.Host == host && r.Holder == host && !h.OfDriver():
+			return claim
 		case h.Host == host:
 			return &nbd.Claim{Generation: r.Generation}
 		case h.OfDriver():

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"hash/fnv"
+	"maps"
 	"reflect"
 	"sync/atomic"
 	"time"
@@ -15,11 +16,12 @@ import (
 // rights are what clients may do with a volume by its attachments and reservations, until
 // these change.
 type rights struct {
-	*gate                     // for the requests that were let in
-	attached map[uint64]bool  // see [attachmentsOf]
-	hosts    map[uint64]right // that are registered, by [hostID]
-	others   right
-	by       *machine.Reservations
+	*gate                         // for the requests that were let in
+	attached     map[uint64]bool  // see [attachmentsOf]
+	hosts        map[uint64]right // that are registered, by [hostID]
+	incarnations map[uint64]bool  // that were registered in this epoch; see [machine.IsIncarnation]
+	others       right
+	by           *machine.Reservations
 }
 
 type right struct {
@@ -43,6 +45,10 @@ func newRights(v *machine.Volume, old *rights) *rights {
 	r := &v.Reservations
 	of := func(host string) right { return right{read: r.May(host, false), write: r.May(host, true)} }
 	x := &rights{gate: newGate(), attached: attachmentsOf(v), hosts: make(map[uint64]right), others: of(""), by: r}
+	x.incarnations = make(map[uint64]bool)
+	if old != nil {
+		maps.Copy(x.incarnations, old.incarnations)
+	}
 	for _, h := range r.Hosts {
 		id, may := hostID(h.Host), of(h.Host)
 		may.heard = new(atomic.Int64)
@@ -50,6 +56,9 @@ func newRights(v *machine.Volume, old *rights) *rights {
 			may.heard = cmp.Or(old.hosts[id].heard, may.heard)
 		}
 		x.hosts[id] = may
+		if machine.IsIncarnation(h.Host) {
+			x.incarnations[id] = true
+		}
 	}
 	return x
 }
@@ -76,7 +85,7 @@ func (x *rights) addAges(ages map[string]time.Duration) {
 // write: it would say that writes are safe which never will be.
 func (x *rights) allow(q *request) bool {
 	may, registered := x.hosts[q.host]
-	if !registered {
+	if !registered && !x.incarnations[q.host] {
 		may = x.others
 	}
 	switch q.op {

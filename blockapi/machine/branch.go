@@ -60,7 +60,7 @@ type branchRec struct {
 	reversions []reversion // oldest first
 }
 
-func (r *branchRec) wasReverted() bool { return r.reverted != 0 }
+func (r *branchRec) needsV3() bool { return r.reverted != 0 }
 
 func (r *branchRec) newer() bool { return r.wait > 0 }
 

@@ -3,6 +3,7 @@ package machine
 import (
 	"context"
 
+	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/internal/wire"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -107,6 +108,12 @@ func (c *Client) Detach(ctx context.Context, family store.NS, x *Detach) error {
 // then.
 func (c *Client) Reserve(ctx context.Context, family store.NS, x *Reserve) (*Reservations, error) {
 	var r Reservations
+	if (Registrant{x.Host, x.Key}).OfDriver() {
+		err := c.do(ctx, family, opDriverReserve, x, &r)
+		if store.ReasonOf(err) != version.Reason {
+			return &r, err
+		}
+	}
 	return &r, c.do(ctx, family, opReserve, x, &r)
 }
 

@@ -16,6 +16,7 @@ const (
 	opDetach              opcode = 7
 	opReserve             opcode = 8
 	opRevert              opcode = 9
+	opDriverReserve       opcode = 10
 
 	opClaim     opcode = 16
 	opRenew     opcode = 17
@@ -79,6 +80,7 @@ var commands = wire.Table[opcode, command]{
 		opDetach:              {Name: "detach volume", Frees: true, Make: func() command { return &Detach{} }},
 		opReserve:             {Name: "reserve volume", Frees: true, Make: func() command { return &Reserve{} }},
 		opRevert:              {Name: "revert volume", Make: func() command { return &Revert{} }},
+		opDriverReserve:       {Name: "reserve volume for pods", Frees: true, Make: func() command { return &driverReserve{} }},
 
 		opClaim:     {Name: "claim volume", Frees: true, Make: func() command { return &Claim{} }},
 		opRenew:     {Name: "renew claim", Frees: true, Make: func() command { return &Renew{} }},

@@ -35,7 +35,7 @@ type Volume struct {
 	Reverted     uint64 // the epoch that its last [Revert] began; 0: there was none
 }
 
-func (v *Volume) wasReverted() bool { return v.Reverted != 0 }
+func (v *Volume) needsV3() bool { return v.Reverted != 0 || v.Reservations.needsV3() }
 
 func (v *Volume) newer() bool { return v.Reservations.newer() }
 

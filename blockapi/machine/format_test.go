@@ -52,6 +52,7 @@ func rowFormats() []wiretest.Format {
 		row("volume reserved", &volumeRec{Attributes: testAttr, created: 1, reservations: Reservations{
 			Generation: 2, Type: ReservedWriteRegistrants, Holder: "one", Hosts: []Registrant{{"one", 3}, {"two", 1 << 60}},
 		}}),
+		row("volume after pods", &volumeRec{reservations: Reservations{Generation: 3, LastPod: 2}}),
 		row("snapshot", &Snapshot{
 			Branch: 1, Seq: 2, LSN: 3, State: SnapshotCompleted, Started: 4, Completed: 5, Size: 6, Mapped: 7,
 			Description: "d", Owner: "o", Tags: testTags, Source: 8, Encryption: testKey, Public: true, Users: []string{"a", "b"},
@@ -97,6 +98,8 @@ var samples = map[opcode]wirer{
 	opFailCopy: &FailCopy{1, "why"}, opRetag: &Retag{1, 2, testTags, []string{"k"}},
 	opRestore: &Restore{1, 2}, opPurge: &Purge{1, 2}, opSweep: &sweep{}, opFlatten: &Flatten{1},
 	opCompact: &Compact{store.Placed{Ref: testRef(9)}, []Move{{1, 2, 3, testRef(8).Blob, 4, 5}}, Place{1, 2, 3}},
+
+	opDriverReserve: &driverReserve{Reserve{1, ReservePreempt, "host", 2, 3, ReservedAccessRegistrants}},
 
 	queryVolumes: &askVolumes{1, 2}, querySnapshots: &askSnapshots{1, 2, 3}, querySnapshot: &askSnapshot{1},
 	queryTakeover: &askTakeover{1}, queryMap: &askMap{Target{1, 2}, 3, 4}, queryBlocks: &askBlocks{Target{1, 0}, Target{0, 2}, 3, 4},

@@ -30,8 +30,8 @@ func (p *Volumes) newer() bool {
 	return slices.ContainsFunc(p.Volumes, func(v Volume) bool { return v.newer() })
 }
 
-func (p *Volumes) wasReverted() bool {
-	return slices.ContainsFunc(p.Volumes, func(v Volume) bool { return v.wasReverted() })
+func (p *Volumes) needsV3() bool {
+	return slices.ContainsFunc(p.Volumes, func(v Volume) bool { return v.needsV3() })
 }
 
 func (p *Volumes) wire(c *wire.Coder) {

@@ -93,7 +93,7 @@ type Pending struct {
 
 func (t *Takeover) newer() bool { return t.Volume.newer() }
 
-func (t *Takeover) wasReverted() bool { return t.Volume.wasReverted() }
+func (t *Takeover) needsV3() bool { return t.Volume.needsV3() }
 
 func (t *Takeover) wire(c *wire.Coder) {
 	t.Volume.wire(c)

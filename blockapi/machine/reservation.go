@@ -53,6 +53,8 @@ type Reservations struct {
 	Type       ReservationType
 	Holder     string       // of a type that has one
 	Hosts      []Registrant // that are registered, in the order of their coming
+	// LastPod is the last generation in which pods held the volume, from cluster version 4. No step erases it.
+	LastPod uint32
 }
 
 // Registrant is a host that is registered. Several may have the same key.
@@ -63,6 +65,8 @@ type Registrant struct {
 
 // newer tells those that there are, or were, from those of a volume that never had any.
 func (r *Reservations) newer() bool { return r.Generation > 0 }
+
+func (r *Reservations) needsV3() bool { return r.LastPod > 0 }
 
 // wire does nothing in format 1, which has none.
 func (r *Reservations) wire(c *wire.Coder) {
@@ -76,6 +80,9 @@ func (r *Reservations) wire(c *wire.Coder) {
 		c.Str(&x.Host, maxName)
 		wire.U64(c, &x.Key)
 	})
+	if c.Format >= formatV3 {
+		wire.U32(c, &r.LastPod)
+	}
 }
 
 // Holds reports whether a host holds the reservation.
@@ -88,6 +95,9 @@ func (r *Reservations) Holds(host string) bool {
 
 // May reports whether a host may write the volume, or read it.
 func (r *Reservations) May(host string, write bool) bool {
+	if IsIncarnation(host) {
+		return r.Holds(host)
+	}
 	switch r.Type {
 	case ReservedNot:
 		return true

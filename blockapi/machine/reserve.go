@@ -51,7 +51,9 @@ func (x *Reserve) wire(c *wire.Coder) {
 	wire.Enum(c, &x.Type, ReservedAccessAllRegistrants)
 }
 
-func (x *Reserve) apply(c *change) (wirer, error) {
+func (x *Reserve) apply(c *change) (wirer, error) { return x.applyWith(c, x.change) }
+
+func (x *Reserve) applyWith(c *change, step func(*Reservations) error) (wirer, error) {
 	_, vol, err := c.activeVolume(x.Branch)
 	if err != nil {
 		return nil, err
@@ -59,7 +61,7 @@ func (x *Reserve) apply(c *change) (wirer, error) {
 	if x.Host == "" || x.Key == 0 {
 		return nil, x.refuse(store.KindInvalid, "name the host, and its key, which is not 0")
 	}
-	if err := x.change(&vol.reservations); err != nil {
+	if err := step(&vol.reservations); err != nil {
 		return nil, err
 	}
 	c.putVolume(x.Branch, vol)

@@ -89,7 +89,7 @@ func (x *Revert) source(c *change, vol *volumeRec) (*source, error) {
 
 // checkIdle rejects an owner even if its lease has ended, because it may still serve the volume.
 func (x *Revert) checkIdle(c *change, r *branchRec, vol *volumeRec) error {
-	podHost := vol.reservations.podHost()
+	podHost := vol.reservations.PodHost()
 	switch {
 	case podHost != "":
 		hint := fmt.Sprintf("it is reserved for pods on %s; stop them first, or if none is left, fence that host as in docs/operate/kubernetes.md", podHost)

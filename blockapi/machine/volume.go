@@ -46,6 +46,8 @@ func (a *Attributes) Check() error {
 // u8 impaired | u64 kept in the recycle bin until | 16 B token.
 //
 // Format 2: format 1 | reservations.
+//
+// Format 3: format 2 | u32 last generation with pods.
 type volumeRec struct {
 	Attributes
 	created      store.Time
@@ -61,6 +63,8 @@ type volumeRec struct {
 }
 
 func (r *volumeRec) newer() bool { return r.reservations.newer() }
+
+func (r *volumeRec) needsV3() bool { return r.reservations.needsV3() }
 
 func (r *volumeRec) wire(c *wire.Coder) {
 	r.Attributes.wire(c)

@@ -6,7 +6,8 @@ import (
 )
 
 // What format 1 can say is written in it, so that older versions read it. In format 2
-// some values have more at their end, and in format 3 those of a volume that was reverted.
+// some values have more at their end, and in format 3 those of a volume that was reverted
+// or that pods have used.
 const (
 	formatV1 = 1
 	formatV2 = 2
@@ -22,12 +23,12 @@ type wirer interface{ wire(*wire.Coder) }
 // newer is a value that may hold what format 1 cannot say.
 type newer interface{ newer() bool }
 
-// revertible is a value that may need format 3.
-type revertible interface{ wasReverted() bool }
+// newest is a value that may need format 3.
+type newest interface{ needsV3() bool }
 
 // newWriter starts writing in the format that a value needs.
 func newWriter(v wirer) *wire.Coder {
-	if r, ok := v.(revertible); ok && r.wasReverted() {
+	if r, ok := v.(newest); ok && r.needsV3() {
 		return wire.NewWriter(formatV3)
 	}
 	if n, ok := v.(newer); ok && n.newer() {

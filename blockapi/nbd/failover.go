@@ -60,6 +60,11 @@ type Claim struct {
 	Holder string `json:"holder,omitempty"`
 	// Idle is set if pods have used the export, and none does now.
 	Idle bool `json:"idle,omitempty"`
+	// LastPod is the last generation in which pods held the export. It is 0 before cluster version 4,
+	// and while the client's host may write beside pods.
+	LastPod uint32 `json:"last_pod,omitempty"`
+	// Lost is set if the client's host is the driver's, and no longer holds the reservation.
+	Lost bool `json:"lost,omitempty"`
 	// ReservedFor is a host that holds a reservation under which the client's host cannot even read.
 	ReservedFor string `json:"reserved_for,omitempty"`
 }

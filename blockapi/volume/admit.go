@@ -74,7 +74,9 @@ func (v *Volume) admit(ctx context.Context, p []byte, off int64) (inReserve bool
 	}
 }
 
-func (v *Volume) key() volumeKey { return volumeKey{v.family, v.branch} }
+func (v *Volume) key() volumeKey {
+	return volumeKey{v.family, v.branch, v.info.Load().Reservations.PodHost() != ""}
+}
 
 // takePlenty admits n bytes if there is room for them and for all that the process has buffered.
 func (v *Volume) takePlenty(s capacity.Space, n int64) bool {

@@ -13,6 +13,7 @@ import (
 // demandOf finds out what a write may ask of the reserve.
 func (v *Volume) demandOf(ctx context.Context, p []byte, off int64, s capacity.Space) (d demand, err error) {
 	d.reserve = int64(s.Reserve)
+	d.pods = v.key().pods
 	layout, err := v.space.layout.get(ctx, v.space.headWrites.Load(), v.readLayout)
 	if err != nil {
 		return d, err

@@ -37,6 +37,7 @@ type demand struct {
 	retained int64
 	reserve  int64 // the size of the whole reserve
 	replay   int64 // to leave for replaying the journal, after a journalWrite
+	pods     bool  // they hold the volume
 }
 
 func (d *demand) isData() bool { return d.purpose < metadataWrite }
@@ -55,6 +56,8 @@ func (d *demand) dataShare() int64 { return d.share() / 8 }
 func (d *demand) floor(compacted bool) int64 {
 	eighth := d.reserve / 8
 	switch {
+	case !d.isData() && d.pods:
+		return eighth*3/2 + d.replay
 	case !d.isData():
 		return eighth + d.replay
 	case !compacted:
@@ -65,10 +68,12 @@ func (d *demand) floor(compacted bool) int64 {
 	return 2 * eighth
 }
 
-// volumeKey names a volume among all families.
+// volumeKey names a volume among all families, and who uses it. Pods restart while nobody watches,
+// and may use up any share. So a person who maps the volume afterwards has another, and a lower floor.
 type volumeKey struct {
 	family store.NS
 	branch machine.Branch
+	pods   bool
 }
 
 // usage is what a volume has taken from the reserve, in bytes.
@@ -81,6 +86,9 @@ type usage struct {
 	credit       int64 // of metadata that replays may add without coming closer to journalLimit
 	retained     int64 // the lowest demand.retained so far
 }
+
+// replay returns how much metadata the next mount may have to add.
+func (u *usage) replay() int64 { return max(u.credit, replayFactor*u.journal) }
 
 func (u *usage) allows(d *demand) bool {
 	switch d.purpose {
@@ -112,6 +120,9 @@ func (r *reserveUsage) ofLocked(k volumeKey, d *demand) *usage {
 	u := r.volumes[k]
 	if u == nil {
 		u = &usage{retained: math.MaxInt64}
+		if pods := r.volumes[volumeKey{k.family, k.branch, true}]; pods != nil {
+			u.credit = pods.replay()
+		}
 		r.volumes[k] = u
 	}
 	u.journalLimit = max(u.journalLimit, d.share()/6)
@@ -167,7 +178,7 @@ func (r *reserveUsage) rejected(k volumeKey, d *demand) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	u := r.ofLocked(k, d)
-	u.credit = max(u.credit, replayFactor*u.journal)
+	u.credit = u.replay()
 	u.journal = 0
 	if !u.allows(d) {
 		reached := max(u.journalLimit, u.metadata)

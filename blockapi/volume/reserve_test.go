@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
+	"hash/fnv"
 	"math/rand/v2"
 	"sync/atomic"
 	"testing"
@@ -234,4 +235,35 @@ func TestBulkWritesDoNotWaitForATrickle(t *testing.T) {
 		}
 		require.Less(t, time.Since(began), 2*shortfallWait)
 	})
+}
+
+func (f *filler) reserveAsPod(steps ...machine.ReserveStep) {
+	const pod = "worker_csi-1"
+	hash := fnv.New64a()
+	hash.Write([]byte(pod))
+	for _, step := range steps {
+		x := &machine.Reserve{Branch: f.v.branch, Step: step, Host: pod, Key: hash.Sum64() | 1, Type: machine.ReservedAccessExclusive}
+		_, err := f.rows.Reserve(ctx, f.ns, x)
+		require.NoError(f.t, err)
+	}
+	require.NoError(f.t, f.v.Reload(ctx))
+}
+
+func TestPodsCannotUseUpTheWayOut(t *testing.T) {
+	for _, shares := range []int{1, 4} { // of several volumes, or owners
+		onFullCluster(t, func(t *testing.T, f *filler) {
+			f.reserveAsPod(machine.ReserveRegister, machine.ReserveAcquire)
+			for range shares {
+				f.cache.reserve.reset()
+				f.untilRejected(f.writeJournal)
+				f.untilRejected(f.writeMetadata)
+			}
+			f.reattach()
+			require.Zero(t, f.untilRejected(f.writeJournal))
+
+			f.reserveAsPod(machine.ReserveUnregister)
+			require.NoError(t, f.writeMetadata(), "the replay")
+			require.NoError(t, f.writeJournal(), "the deletion")
+		})
+	}
 }
