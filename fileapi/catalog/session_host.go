@@ -2,8 +2,7 @@ package catalog
 
 import "strings"
 
-// throughMark separates a session's host from the access point of its mount. The host is free text,
-// so nodes of every release can store and show both.
+// throughMark separates a session's host from the access point of its mount.
 const throughMark = " through "
 
 // SessionHost returns the host to store in the session of a mount. accessPoint may be empty.
@@ -14,7 +13,7 @@ func SessionHost(host, accessPoint string) string {
 	return host + throughMark + accessPoint
 }
 
-// SplitSessionHost reverses [SessionHost]. A session that a node of release 0.2.0 has opened names
+// SplitSessionHost reverses [SessionHost]. A session that was opened before cluster version 4 names
 // no access point.
 func SplitSessionHost(stored string) (host, accessPoint string) {
 	i := strings.LastIndex(stored, throughMark+"fsap-")

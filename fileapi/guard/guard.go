@@ -93,7 +93,10 @@ func (g *Guard) Command(ctx context.Context, m *Mount, cmd []byte) ([]byte, erro
 	}
 	if o := s.Open(); o != nil { // also of a free mount, which may be confined later
 		o.Peer = m.peer()
-		o.Host = catalog.SessionHost(o.Host, m.AccessPoint)
+		o.Host, err = g.sessionHost(ctx, m, o.Host)
+		if err != nil {
+			return nil, err
+		}
 	} else if m.Free() && s.Commit() != nil { // see room
 		return s.Bytes(), nil
 	} else if m.Free() {
