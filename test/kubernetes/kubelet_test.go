@@ -20,7 +20,7 @@ func TestKubelet(t *testing.T) {
 	reached := func(step string) { t.Logf("%v: %s", time.Since(began).Round(time.Second), step) }
 
 	driver := awaitNodePlugin(k)
-	require.Equal(t, "a", k.field("{.metadata.labels."+strings.ReplaceAll(driverName, ".", `\.`)+"/zone}", "node", guestName))
+	require.NotContains(t, k.field("{.metadata.labels}", "node", guestName), driverName, "the kubelet could never change a label of the driver")
 	k.apply(`{apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: xfs}, provisioner: ` + driverName +
 		`, allowVolumeExpansion: true, parameters: {kind: block, csi.storage.k8s.io/fstype: xfs}}`)
 	claims := []claim{
