@@ -55,10 +55,13 @@ type ImportIAMRequest struct {
 	// are not in the request lose their access keys.
 	Path   string `json:"path"`
 	DryRun bool   `json:"dry_run"`
-	// KeepEdits leaves the entities alone that were changed after their import. It needs a node of 0.3.0 or later.
+	// KeepEdits leaves the entities alone that were changed after their import, and deleted users deleted.
+	// It needs a node of 0.3.0 or later.
 	KeepEdits bool `json:"keep_edits,omitempty"`
 	// ListChanges asks for [IAMImport.Changed]. It needs a node of 0.3.0 or later.
 	ListChanges bool `json:"list_changes,omitempty"`
+	// ListHolders names one of Policies, and asks for [IAMImport.Holders]. It needs a node of 0.3.0 or later.
+	ListHolders string `json:"list_holders,omitempty"`
 	// NoDelete keeps the access keys that only an earlier import had. It needs a node of 0.3.0 or later.
 	NoDelete bool             `json:"no_delete,omitempty"`
 	Policies []ImportedPolicy `json:"policies"`
@@ -114,6 +117,8 @@ type IAMImport struct {
 	Edited []string `json:"edited,omitempty"`
 	// Changed are the entities that the import adds or changes, if the request asks for them.
 	Changed []string `json:"changed,omitempty"`
+	// Holders says for each user below the path that has keys whether [ImportIAMRequest.ListHolders] is attached to it.
+	Holders map[string]bool `json:"holders,omitempty"`
 }
 
 // RenamedEntity is a user, group or policy that was imported under another name.

@@ -34,6 +34,8 @@ type bucket struct {
 	claimed    bool   // the run has; see [bucket.claim]
 	halted     bool   // a setting is withheld, which new versions may depend on
 
+	returns returns
+
 	kms        sync.Once
 	classLost  sync.Once
 	tagsDenied sync.Once
@@ -98,9 +100,9 @@ func (b *bucket) inspect(ctx context.Context) error {
 // run migrates the bucket. The policy of a MinIO bucket comes before the objects, so that none is
 // public that no longer should be. Another store's comes after them, because it may deny the writes.
 func (b *bucket) run(ctx context.Context) error {
-	steps := []func(context.Context) error{b.create, b.syncVersioning, b.syncSettings, b.syncObjects, b.syncLifecycle, b.syncPolicy, b.finish}
+	steps := []func(context.Context) error{b.create, b.syncVersioning, b.syncSettings, b.syncAndNoteReturns, b.syncLifecycle, b.syncPolicy, b.finish}
 	if b.minio {
-		steps = []func(context.Context) error{b.create, b.syncVersioning, b.syncSettings, b.syncPolicy, b.syncObjects, b.syncLifecycle, b.finish}
+		steps = []func(context.Context) error{b.create, b.syncVersioning, b.syncSettings, b.syncPolicy, b.syncAndNoteReturns, b.syncLifecycle, b.finish}
 	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {

@@ -12,8 +12,9 @@ import (
 	"github.com/cairn-storage/cairn/internal/s3client"
 	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/objectapi/migrate/wire"
-	"github.com/cairn-storage/cairn/store"
 )
+
+var errOtherOrigin = errors.New("a copy of another bucket")
 
 // match pairs the source's buckets with the cluster's. Both maps have creation times by name. all
 // says that the run is for every bucket of the source.
@@ -27,11 +28,10 @@ func (m *Migration) match(ctx context.Context, ours, theirs map[string]string, a
 		}
 		records[name] = r // a bucket whose record may not be read is treated as one without
 	}
-	sources, err := m.chooseNames(names, records, theirs)
+	sources, err := m.chooseNames(ctx, records, theirs)
 	if err != nil {
 		return err
 	}
-	copies := map[string]bool{}
 	for _, name := range m.Buckets {
 		b := &bucket{Migration: m, name: name, target: cmp.Or(m.renamed[name], name), adopted: slices.Contains(m.Adopt, name)}
 		_, b.exists = ours[b.target]
@@ -40,10 +40,16 @@ func (m *Migration) match(ctx context.Context, ours, theirs map[string]string, a
 		if temporary(b.refused) {
 			return m.bucketFailed(ctx, b, b.refused)
 		}
-		copies[b.target] = b.refused == nil
 		m.buckets = append(m.buckets, b)
 	}
 	m.firstHost = m.findFirstHost(records, theirs)
+	copies := map[string]bool{}
+	for _, b := range m.buckets {
+		if errors.Is(b.refused, errOtherOrigin) && m.movedAlong(records[b.target], b) {
+			b.refused = nil
+		}
+		copies[b.target] = b.refused == nil
+	}
 	for _, name := range names {
 		r := records[name]
 		fromHere := m.fromHere(r)
@@ -74,7 +80,7 @@ func (m *Migration) match(ctx context.Context, ours, theirs map[string]string, a
 			m.foreign = append(m.foreign, name)
 		}
 	}
-	m.identifyStore(records, theirs, all)
+	m.identifyStore(records, theirs)
 	m.neighbors = m.findNeighbors(records)
 	return nil
 }
@@ -85,31 +91,6 @@ func (m *Migration) reportUnlisted(name, target string) {
 		advice = "check with the root key whether it still exists"
 	}
 	m.Report(Finding{Bucket: name, Omission: "deleted", Problem: "the source no longer lists it, and the cluster still serves its copy; " + advice})
-}
-
-// chooseNames sets m.renamed from the configuration and from earlier runs. It returns the source's
-// names by the cluster's.
-func (m *Migration) chooseNames(ours []string, records map[string]wire.Record, theirs map[string]string) (map[string]string, error) {
-	m.renamed = map[string]string{}
-	for _, name := range ours {
-		r := records[name]
-		if created, listed := theirs[r.Bucket]; listed && r.Host == m.Host && r.Created == created && r.Bucket != name {
-			m.renamed[r.Bucket] = name
-		}
-	}
-	maps.Copy(m.renamed, m.Rename)
-	sources := map[string]string{}
-	for _, name := range slices.Sorted(maps.Keys(theirs)) {
-		target := cmp.Or(m.renamed[name], name)
-		if other := sources[target]; other != "" {
-			return nil, &store.Error{
-				Op: "name bucket", Kind: store.KindInvalid, Resource: target,
-				Hint: fmt.Sprintf("both %s and %s of the source would get this name; give one another with --rename", other, name),
-			}
-		}
-		sources[target] = name
-	}
-	return sources, nil
 }
 
 // looksMigrated reports whether the first page of a bucket of the cluster has a version from a migration.
@@ -156,7 +137,7 @@ func (b *bucket) identify(ctx context.Context, created string) error {
 	case c.shared == c.imported && (c.shared > 0 || sameAddress || earlier.Bucket == ""):
 	case c.shared > 0 && sameAddress: // AWS changes a bucket's creation time with its policy
 	case earlier.Bucket != "":
-		return permanent{fmt.Errorf("the cluster's bucket %s is a copy of another bucket (%s at %s); %s", b.target, earlier.Bucket, earlier.Host, advice)}
+		return permanent{fmt.Errorf("the cluster's bucket %s is %w (%s at %s); %s", b.target, errOtherOrigin, earlier.Bucket, earlier.Host, advice)}
 	case c.shared == 0:
 		return permanent{errors.New("the cluster's bucket was migrated from a source with other versions; " + advice)}
 	default:

@@ -52,9 +52,17 @@ func (m *Migration) findFirstHost(records map[string]wire.Record, theirs map[str
 	return m.Host
 }
 
+// movedAlong reports whether b is the bucket of the record r although its versions have changed:
+// another bucket has proven the store at its new address, and b has kept its creation time. A MinIO
+// with another start time may be a clone.
+func (m *Migration) movedAlong(r wire.Record, b *bucket) bool {
+	sameBucket := r.Bucket == b.name && r.Created != "" && r.Created == b.record.Created
+	return sameBucket && !r.Newcomer && m.fromHere(r) && m.doubtSince(r, m.server) == ""
+}
+
 // identifyStore decides whether the source is the store that earlier runs found at its address. One
 // bucket that is still the same proves it, unless it was first copied while that was in question.
-func (m *Migration) identifyStore(records map[string]wire.Record, theirs map[string]string, all bool) {
+func (m *Migration) identifyStore(records map[string]wire.Record, theirs map[string]string) {
 	var proven, replaced, vanished bool
 	for name, r := range records {
 		if !m.fromHere(r) {
@@ -67,10 +75,10 @@ func (m *Migration) identifyStore(records map[string]wire.Record, theirs map[str
 		replaced = replaced || listed && !same && !isCopy
 		vanished = vanished || !listed
 	}
-	m.otherSource = !proven && (replaced || vanished && all)
+	m.otherSource = !proven && (replaced || vanished)
 	for _, b := range m.buckets {
 		b.record.FirstHost = m.firstHost
-		b.record.Newcomer = !proven && (replaced || vanished)
+		b.record.Newcomer = m.otherSource
 	}
 }
 

@@ -115,3 +115,31 @@ func TestARefusalSaysThatRecordsNeedAFinalizedUpgrade(t *testing.T) {
 	m := sketch{"a": {created: "1"}}.migrate(t, "a@2", Config{Host: "h"})
 	require.ErrorContains(t, m.buckets[0].refused, "cairn upgrade finalize")
 }
+
+func TestNamingABucketDoesNotProveAStore(t *testing.T) {
+	c := sketch{}
+	c.migrate(t, "a@1", Config{Host: "h"})
+	require.False(t, c.migrate(t, "a@1 b@2", Config{Host: "h", Buckets: []string{"b"}}).OtherSource())
+	require.True(t, c.migrate(t, "c@3", Config{Host: "h", Buckets: []string{"c"}}).OtherSource())
+}
+
+func TestARenameFollowsItsBucket(t *testing.T) {
+	c := sketch{}
+	rename := map[string]string{"a": "site"}
+	c.migrate(t, "a@1", Config{Host: "old", Rename: rename})
+	require.Equal(t, rename, c.migrate(t, "a@1", Config{Host: "new"}).Renamed())
+
+	c["site"] = sketchedBucket{"2", c["site"].record}
+	require.Equal(t, rename, c.migrate(t, "a@2", Config{Host: "new"}).Renamed(), "only its creation time has changed")
+	require.Empty(t, c.migrate(t, "a@3", Config{Host: "new"}).Renamed())
+	require.Empty(t, c.migrate(t, "a@4", Config{Host: "other"}).Renamed())
+}
+
+func TestAChangedBucketMovesOnlyWithAProvenStore(t *testing.T) {
+	c := sketch{}
+	c.migrate(t, "a@1 b@2", Config{Host: "old"})
+	c["a"] = sketchedBucket{"another key", c["a"].record}
+	require.Error(t, c.migrate(t, "a@1", Config{Host: "new"}).buckets[0].refused)
+	require.Error(t, c.migrate(t, "a@3 b@2", Config{Host: "new"}).buckets[0].refused)
+	require.NoError(t, c.migrate(t, "a@1 b@2", Config{Host: "new"}).buckets[0].refused)
+}

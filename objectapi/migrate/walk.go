@@ -45,6 +45,7 @@ func (b *bucket) syncObjects(ctx context.Context) error {
 			if p.yieldToClient(source, cluster) {
 				b.Report(b.about(pair{from: &source[0]}, "conflict", errConflict.Error()))
 			}
+			b.returns.observe(p, b.record.Synced)
 			b.start(listing, tasks, p, stale)
 		})
 	})

@@ -192,6 +192,7 @@ func (c *call) save(e *entity) {
 }
 
 func (c *call) remove(e *entity) {
+	c.ledger.noteDeletion(e)
 	c.ledger.Counts[e.kind.row] = max(c.ledger.Counts[e.kind.row]-1, 0)
 	c.change(store.NameDelete, e.stored)
 }

@@ -84,7 +84,22 @@ func (a *API) Import(ctx context.Context, root *iam.Identity, req *admin.ImportI
 			return nil, err
 		}
 	}
-	return &m.result, m.revokeOthers()
+	err := m.revokeOthers()
+	if err == nil && req.ListHolders != "" {
+		err = m.transact(m.listHolders)
+	}
+	return &m.result, err
+}
+
+// listHolders sets [admin.IAMImport.Holders].
+func (m *importer) listHolders(c *call) error {
+	m.result.Holders = map[string]bool{}
+	for u := range c.all(users) {
+		if u.Path == m.Path && len(u.user.Keys) > 0 {
+			m.result.Holders[u.Name] = slices.Contains(u.Attached, m.done["policy/"+m.ListHolders])
+		}
+	}
+	return nil
 }
 
 // transact commits what change does, unless this is a dry run.
@@ -147,6 +162,8 @@ func (m *importer) put(k *kind, name string, count *int, fill func(*call, *entit
 // open returns the entity from an earlier import, or a draft.
 func (m *importer) open(c *call, k *kind, name string) (*entity, error) {
 	switch e := c.named(k, name); {
+	case e == nil && k == users && m.KeepEdits && c.ledger.wasDeleted(m.Path, name):
+		return nil, notImported(fmt.Sprintf("it was deleted in the cluster; to get it back, first run `aws iam create-user --path %s --user-name %s`", m.Path, name))
 	case e == nil && c.ledger.Counts[k.row]+m.drafts[k] >= c.limit(k):
 		return nil, notImported(fmt.Sprintf("the account has reached its limit of %d", c.limit(k)))
 	case e == nil:

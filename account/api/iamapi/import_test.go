@@ -181,3 +181,28 @@ func TestAnImportListsItsChanges(t *testing.T) {
 	req.Users[0].Keys[0].Secret = "an older secret"
 	require.Equal(t, []string{"policy all", "user ann"}, c.imports(req).Changed)
 }
+
+func TestAnImportDoesNotBringADeletedUserBack(t *testing.T) {
+	c, req := newClient(t), importRequest()
+	req.Users = []admin.ImportedUser{{Name: "ann", Keys: req.Users[0].Keys[:1]}}
+	req.KeepEdits = true
+	c.imports(req)
+	c.do("DeleteAccessKey", "UserName=ann", "AccessKeyId=ann")
+	c.do("DeleteUser", "UserName=ann")
+	for _, req.DryRun = range []bool{true, false} {
+		require.Len(t, c.imports(req).Skipped, 1)
+		require.Empty(t, c.do("ListUsers").all("UserName"))
+	}
+	c.do("CreateUser", "UserName=ann", "Path="+req.Path)
+	require.Empty(t, c.imports(req).Skipped)
+	require.Equal(t, []string{"ann"}, c.do("ListAccessKeys", "UserName=ann").all("AccessKeyId"))
+}
+
+func TestAnImportTellsWhichUsersLackAPolicy(t *testing.T) {
+	c, req := newClient(t), importRequest()
+	c.imports(req)
+	req.Users = []admin.ImportedUser{{Name: "bob", Policies: []string{"keep"}, Keys: []admin.ImportedKey{{ID: "bob", Secret: "secret-of-bob"}}}, {Name: "keyless"}}
+	req.NoDelete = true
+	req.ListHolders = "keep"
+	require.Equal(t, map[string]bool{"ann": false, "bob": true}, c.imports(req).Holders)
+}

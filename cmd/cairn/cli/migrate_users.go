@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -82,17 +83,32 @@ func migratedPath(firstHost string) string { return "/migrated/" + firstHost + "
 // reportNeighbors reports the other sources that have users whose policy does not deny the buckets of this one.
 func reportNeighbors(ctx context.Context, api *cluster, m *migrate.Migration, account string, report *migrateReport) {
 	for _, n := range m.Neighbors() {
+		deny := minio.ForeignPolicy(n.ForeignBuckets)
 		result, err := api.ImportIAM(ctx, client.ImportIAMRequest{
 			Account: account, Path: migratedPath(n.FirstHost), DryRun: true, ListChanges: true, NoDelete: true,
-			Policies: []client.ImportedPolicy{minio.ForeignPolicy(n.ForeignBuckets)},
+			Policies: []client.ImportedPolicy{deny}, ListHolders: deny.Name,
 		})
 		entity := "source " + n.FirstHost
 		switch {
 		case err != nil:
 			report.omitEntity(entity, "it is not known whether its users can reach the buckets of this source ("+err.Error()+"); run the command as an administrator")
-		case result.Earlier > 0 && len(result.Changed)+len(result.Skipped) > 0:
+		case len(result.Holders) > 0 && len(result.Changed)+len(result.Skipped) > 0:
 			report.omitEntity(entity, fmt.Sprintf("its %d users may reach the buckets of this source; migrate it again with --iam once they exist, "+
-				"or, if you have switched from it, deny them in a policy of your own and accept this", result.Earlier))
+				"or, if you have switched from it, deny them in a policy of your own and accept this", len(result.Holders)))
+		default:
+			reportUndenied(result, deny.Name, n.FirstHost, report)
+		}
+	}
+}
+
+// reportUndenied reports the users of another source that lack its policy, because runs keep them as they are.
+func reportUndenied(result *client.IAMImport, policy, host string, report *migrateReport) {
+	if len(result.Renamed) > 0 {
+		policy = result.Renamed[0].As
+	}
+	for _, name := range slices.Sorted(maps.Keys(result.Holders)) {
+		if !result.Holders[name] {
+			report.omitEntity("user "+name, fmt.Sprintf("it is from %s and may reach the buckets of this source; attach the policy %s to it, or delete its keys", host, policy))
 		}
 	}
 }

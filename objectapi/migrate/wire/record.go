@@ -34,6 +34,8 @@ type Record struct {
 	Run   uint64 // counts the runs that have claimed the bucket
 	Nonce string // tells two runs apart that claim the same number
 
+	Synced int64 // when the last pass began that copied every listed version, in Unix milliseconds
+
 	Started int64  // when the source last started, in Unix milliseconds; 0 if it does not tell
 	Doubt   string // why the source may have lost something; it stays until the user denies that
 }
