@@ -65,6 +65,8 @@ type disk struct {
 	fsType  string // empty: none that the driver knows
 	fsBytes int64
 	marked  bool // it has the marker
+
+	needsReplay bool // it has ext4 with the flag needs_recovery
 }
 
 func inspect(path string) (*disk, error) {
@@ -88,6 +90,7 @@ func inspect(path string) (*disk, error) {
 			d.fsType, d.fsBytes = name, size
 		}
 	}
+	d.needsReplay = d.fsType == "ext4" && head[1024+0x60]&4 != 0
 	return d, nil
 }
 
@@ -173,9 +176,24 @@ func (n *node) undoFormat(ctx context.Context, t *turn, volume, device string) e
 	return n.setKey(ctx, volume, keyFormatting, keyInUse)
 }
 
-// check repairs what is safe to repair. XFS does that when it is mounted.
+// replayJournal has the kernel replay the journal of an ext4 that was not unmounted cleanly. If a
+// write fails, as on a full cluster, the kernel keeps the journal for the next attempt. e2fsck would
+// discard it half replayed, which damages the filesystem.
+func replayJournal(device string, mountAndUnmount func() error) error {
+	d, err := inspect(device)
+	if err != nil || !d.needsReplay {
+		return err
+	}
+	if err := mountAndUnmount(); err != nil {
+		return fmt.Errorf("replay the journal: %w; the cluster may be full, see `cairn status`", err)
+	}
+	return nil
+}
+
+// check repairs what is safe to repair. XFS does that when it is mounted. A journal that is still
+// there, because a write failed after [replayJournal], is left to the kernel too.
 func (t *turn) check(ctx context.Context, d *disk) error {
-	if d.fsType != "ext4" {
+	if d.fsType != "ext4" || d.needsReplay {
 		return nil
 	}
 	_, err := t.run(ctx, nil, "e2fsck", "-p", d.path)

@@ -86,15 +86,7 @@ func (n *node) stageBlock(ctx context.Context, t *turn, volume, dir string, c *s
 		return "", status.Errorf(codes.FailedPrecondition, "%s is a mount of %s, not of the volume %s; delete the pods that use it here", dir, m.Source, volume)
 	}
 	if m == nil {
-		fsType, err := n.prepare(ctx, t, volume, device, cmp.Or(c.GetMount().GetFsType(), n.FSType), unfinished(r))
-		if err == nil {
-			err = os.MkdirAll(dir, 0o750)
-		}
-		if err != nil {
-			return "", err
-		}
-		options := slices.Concat([]string{"defaults"}, formats[fsType].options, c.GetMount().GetMountFlags())
-		if _, err := t.run(ctx, nil, "mount", "-t", fsType, "-o", strings.Join(options, ","), device, dir); err != nil {
+		if err := n.mountDevice(ctx, t, volume, device, dir, c.GetMount(), unfinished(r)); err != nil {
 			return "", err
 		}
 	}
@@ -107,6 +99,32 @@ func (n *node) stageBlock(ctx context.Context, t *turn, volume, dir string, c *s
 		return dir, nil
 	}
 	return dir, err
+}
+
+// mountDevice formats or checks a device, and mounts it.
+func (n *node) mountDevice(ctx context.Context, t *turn, volume, device, dir string, c *spec.VolumeCapability_MountVolume, unfinished bool) error {
+	mount := func(fsType string) error {
+		if err := os.MkdirAll(dir, 0o750); err != nil {
+			return err
+		}
+		options := slices.Concat([]string{"defaults"}, formats[fsType].options, c.GetMountFlags())
+		_, err := t.run(ctx, nil, "mount", "-t", fsType, "-o", strings.Join(options, ","), device, dir)
+		return err
+	}
+	err := replayJournal(device, func() error {
+		if err := mount("ext4"); err != nil {
+			return err
+		}
+		return t.unmount(ctx, dir)
+	})
+	if err != nil {
+		return err
+	}
+	fsType, err := n.prepare(ctx, t, volume, device, cmp.Or(c.GetFsType(), n.FSType), unfinished)
+	if err != nil {
+		return err
+	}
+	return mount(fsType)
 }
 
 // takesWrites reports whether a mounted filesystem has neither shut down nor become read-only.
