@@ -28,7 +28,8 @@ func be64(b []byte) uint64 {
 // Server holds this node's replicas of the metadata groups and serves their
 // calls. Which groups it holds follows the root's rows.
 type Server struct {
-	// Root must be set before a group is opened, unless no range ever moves.
+	// Root must be set before a group is opened, unless no range ever moves and no machine has
+	// commands of later cluster versions.
 	Root *root.Client
 
 	host     *raftgroup.Host
@@ -157,6 +158,9 @@ func (s *Server) prepare(ctx context.Context, request []byte) (g *replica, cmd r
 		return nil, cmd, err
 	}
 	if run := c.GetRun(); run != nil {
+		if err := s.checkVersion(ctx, run); err != nil {
+			return nil, cmd, err
+		}
 		rng, err := g.admit(ctx, store.NS(run.Ns), run.Key, true)
 		if err != nil {
 			return nil, cmd, err
