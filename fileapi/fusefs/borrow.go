@@ -20,19 +20,48 @@ func kernelSize(fd int) uint64 {
 }
 
 // borrow returns an O_PATH descriptor of a file, or -1. It looks among those of the file's users first,
-// which needs no privilege and no request.
+// which needs no privilege and no request. A writer's is best: a reader may use a read-only bind mount,
+// on which the chown of [pages.lower] fails.
 func (p *pages) borrow(f *cachedFile) int {
 	p.mu.Lock()
-	last, users := f.link, slices.Concat(f.readers, f.writers)
+	writable := f.writable
 	p.mu.Unlock()
-	if fd := p.openLink(last, f.ino); fd >= 0 {
+	fd := p.borrowFromUser(f, writable)
+	if fd < 0 && writable {
+		fd = p.borrowFromUser(f, false)
+	}
+	if fd >= 0 {
+		return fd
+	}
+	opened := make(chan int, 1)
+	if p.kernel.unlessPaused(func() { opened <- p.openByHandle(f.ino) }) {
+		return <-opened
+	}
+	go func() { _ = unix.Close(<-opened) }()
+	return -1
+}
+
+// borrowFromUser searches /proc, only for a descriptor that is open for writing if writer is set.
+func (p *pages) borrowFromUser(f *cachedFile, writer bool) int {
+	p.mu.Lock()
+	last := f.link
+	users := slices.Concat(f.mappers, f.readers, f.writers)
+	p.mu.Unlock()
+	open := func(link string) int {
+		var s unix.Stat_t
+		if writer && (unix.Lstat(link, &s) != nil || s.Mode&unix.S_IWUSR == 0) {
+			return -1
+		}
+		return p.openLink(link, f.ino)
+	}
+	if fd := open(last); fd >= 0 {
 		return fd
 	}
 	for _, thread := range slices.Backward(users) {
 		dir := fmt.Sprintf("/proc/%d/fd/", thread)
 		entries, _ := os.ReadDir(dir)
 		for _, e := range entries {
-			if fd := p.openLink(dir+e.Name(), f.ino); fd >= 0 {
+			if fd := open(dir + e.Name()); fd >= 0 {
 				p.mu.Lock()
 				f.link = dir + e.Name()
 				p.mu.Unlock()
@@ -40,11 +69,6 @@ func (p *pages) borrow(f *cachedFile) int {
 			}
 		}
 	}
-	opened := make(chan int, 1)
-	if p.kernel.unlessPaused(func() { opened <- p.openByHandle(f.ino) }) {
-		return <-opened
-	}
-	go func() { _ = unix.Close(<-opened) }()
 	return -1
 }
 

@@ -2,6 +2,7 @@ package fusefs
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"os"
 	"sync/atomic"
@@ -94,6 +95,22 @@ func TestLoweringASizeChangesNothingElse(t *testing.T) {
 	require.Equal(t, before, after)
 	_, err := unix.Getxattr(there, "security.capability", nil)
 	require.NoError(t, err)
+}
+
+// A reader's descriptor may be on a read-only bind mount, where the inode's lock cannot be taken.
+func TestWritersDescriptorIsPreferred(t *testing.T) {
+	here, _ := sharedFile(t)
+	reader := fmt.Sprintf("/proc/%d/fd/%d", os.Getpid(), openFile(t, here, os.O_RDONLY).Fd())
+	var s unix.Stat_t
+	require.NoError(t, unix.Stat(here, &s))
+	p := &pages{device: func() uint64 { return s.Dev }}
+	f := &cachedFile{ino: machine.Ino(s.Ino), writable: true, link: reader, readers: []uint32{uint32(os.Getpid())}}
+	require.NoError(t, unix.Close(p.borrow(f)))
+	require.Equal(t, reader, f.link)
+
+	writer := fmt.Sprintf("/proc/%d/fd/%d", os.Getpid(), openFile(t, here, os.O_WRONLY).Fd())
+	require.NoError(t, unix.Close(p.borrow(f)))
+	require.Equal(t, writer, f.link)
 }
 
 func TestMappingsAreFound(t *testing.T) {
