@@ -26,6 +26,7 @@ const (
 	opTrim      opcode = 21
 	opFlush     opcode = 22
 	opDirect    opcode = 23
+	opSkipEra   opcode = 24
 
 	opCreateSnapshot   opcode = 32
 	opStartSnapshot    opcode = 33
@@ -90,6 +91,7 @@ var commands = wire.Table[opcode, command]{
 		opTrim:      {Name: "trim journal", Frees: true, Make: func() command { return &Trim{} }},
 		opFlush:     {Name: "flush journal", Make: func() command { return &Flush{} }},
 		opDirect:    {Name: "announce direct writes", Frees: true, Make: func() command { return &Direct{} }},
+		opSkipEra:   {Name: "skip generation", Frees: true, Make: func() command { return &SkipEra{} }},
 
 		opCreateSnapshot:   {Name: "create snapshot", Make: func() command { return &CreateSnapshot{} }},
 		opStartSnapshot:    {Name: "start snapshot", Make: func() command { return &StartSnapshot{} }},

@@ -2,8 +2,10 @@ package machine
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 
+	"github.com/cairn-storage/cairn/internal/wire"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -65,6 +67,40 @@ func (*Machine) Renumber(tx store.Txn, e store.Era) error {
 		tx.Put(colBranch, Key, suffix, encode(r))
 		return false, nil
 	})
+}
+
+// SkipEra releases a volume, and moves its epoch and segment numbers past those that a restore in
+// the next era has used. The journal replicas remember them after that restore is given up.
+type SkipEra struct {
+	Branch Branch
+	Epoch  uint64
+}
+
+func (x *SkipEra) wire(c *wire.Coder) {
+	wire.U32(c, &x.Branch)
+	wire.U64(c, &x.Epoch)
+}
+
+// apply moves the numbers a quarter into that era, so that a later restore can use the one after it.
+func (x *SkipEra) apply(c *change) (wirer, error) {
+	r, err := c.owned(x.Branch, x.Epoch)
+	if err != nil {
+		return nil, err
+	}
+	next := store.EraOf(r.epoch) + 1
+	if next == 0 {
+		return nil, refuse(store.KindTooLarge, ReasonLimit, "the volume has used all generations; create another from a snapshot", "%v", x.Branch)
+	}
+	r.disown()
+	r.epoch = next.First() + store.Era(1).First()/4
+	r.segment = max(r.segment, uint32(r.epoch))
+	c.putBranch(x.Branch, r)
+	return nil, nil
+}
+
+// SkipEra needs cluster version 4.
+func (c *Client) SkipEra(ctx context.Context, family store.NS, x *SkipEra) error {
+	return c.do(ctx, family, opSkipEra, x, nil)
 }
 
 // disown ends the lease of a branch's owner, if it has one.

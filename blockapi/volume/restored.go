@@ -34,6 +34,22 @@ func (v *Volume) replayRestored(ctx context.Context, r *wal.Recovered, pending [
 	return v.replay(ctx, r, pending)
 }
 
+// skipAbandonedEra returns nil if a recovery failed at the fence of a restore that was given up, and
+// the volume can be claimed again. Otherwise it returns why the volume cannot be opened.
+//
+// This cluster sets no fence above the epoch that follows the row's. So a higher one is foreign if
+// the row still has this owner's epoch, which the command checks.
+func (v *Volume) skipAbandonedEra(ctx context.Context, t *machine.Takeover, failure error) error {
+	if store.ReasonOf(failure) != machine.ReasonEpoch {
+		return failure
+	}
+	err := wal.Reach(ctx, &wal.Config{Journals: v.cfg.Journals, Rows: v.rows, Family: v.family, Branch: v.branch, Epoch: v.epoch}, t)
+	if store.ReasonOf(err) != machine.ReasonEpoch {
+		return failure
+	}
+	return v.rows.SkipEra(ctx, v.family, &machine.SkipEra{Branch: v.branch, Epoch: v.epoch})
+}
+
 // confirmLoss leaves [store.KindNotFound] only to a blob that no disk has.
 func confirmLoss(err error) error {
 	if !errors.Is(err, store.ErrUnconfirmed) {

@@ -144,3 +144,30 @@ func TestOneTombstoneCutsNoRestoredJournal(t *testing.T) {
 		require.NoError(t, v.Close(ctx))
 	})
 }
+
+func TestVolumeOpensAfterARestoreIsGivenUp(t *testing.T) {
+	bothWays(t, func(t *testing.T, e *env) {
+		b := e.create(1)
+		v := e.open(b)
+		require.NoError(t, write(v, 0, []byte{1}, true))
+		v.abandon()
+		// What the owner in a restored cluster leaves behind.
+		journals := e.config().Journals
+		restored := store.Era(2).First() + 1
+		segment := store.Segment{Log: store.Log{NS: e.ns, Num: uint32(b)}, Number: uint32(restored), Start: 77}
+		for _, holder := range journals.Holders() {
+			_, err := journals.Fence(ctx, holder, segment.Log, restored)
+			require.NoError(t, err)
+			require.NoError(t, journals.Append(ctx, holder, segment, restored, nil))
+		}
+
+		v = e.open(b)
+		require.NoError(t, write(v, 1, []byte{2}, true))
+		v.abandon()
+		v = e.open(b)
+		require.True(t, v.Info().Impaired)
+		require.Equal(t, []byte{1, 2}, e.read(v, 0, 2))
+		require.NoError(t, store.Advance(3, new(v.epoch)), "the next generation is still free")
+		require.NoError(t, v.Close(ctx))
+	})
+}

@@ -79,6 +79,10 @@ func Open(ctx context.Context, cfg Config, family store.NS, b machine.Branch, fo
 	if err != nil {
 		v.cancel()
 		v.dropLayers()
+		err = v.skipAbandonedEra(ctx, t, err)
+		if err == nil {
+			return Open(ctx, cfg, family, b, false)
+		}
 		v.release(ctx)
 		return nil, err
 	}

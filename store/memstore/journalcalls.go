@@ -35,6 +35,9 @@ func (j *Journals) Append(ctx context.Context, id uint32, s store.Segment, epoch
 		if l == nil {
 			l = h.logLocked(s.Log)
 		}
+		if l.segments[s.Number] == nil {
+			l.fence = max(l.fence, store.EraOf(epoch).First())
+		}
 		l.segments[s.Number] = held
 		for _, r := range records {
 			if r.LSN == held.next() {

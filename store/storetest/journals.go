@@ -223,6 +223,12 @@ func (s *journals) testEpochs(t *testing.T) {
 	require.NoError(t, s.Append(ctx, h, seg, 8, all[:4]), "a later epoch completes it")
 	require.NoError(t, s.Append(ctx, h, seg, 7, all[:5]), "an append is no fence")
 
+	// Only a segment of a later era is one, for the earlier eras.
+	restored := store.Segment{Log: store.Log{NS: seg.Log.NS, Num: seg.Log.Num + 1000}, Number: 1, Start: 1}
+	require.NoError(t, s.Append(ctx, h, restored, store.Era(1).First()+1, nil))
+	_, err = s.Fence(ctx, h, restored.Log, 9)
+	fenced(err)
+
 	// Segments are told in the order of their numbers; another log has a fence of
 	// its own.
 	require.NoError(t, s.Append(ctx, h, store.Segment{Log: seg.Log, Number: 9, Start: 20}, 7, nil))

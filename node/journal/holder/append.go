@@ -31,6 +31,9 @@ func (h *Holder) Append(ctx context.Context, s store.Segment, epoch uint64, b Ba
 		return gap(seg, s, &b)
 	}
 	if seg == nil {
+		if err := h.fenceEarlierEras(l, s.Log, epoch); err != nil {
+			return err
+		}
 		var err error
 		if seg, err = h.beginSegment(l, s); err != nil {
 			return err
@@ -44,6 +47,19 @@ func (h *Holder) Append(ctx context.Context, s store.Segment, epoch uint64, b Ba
 	}
 	h.count.appends.Add(1)
 	return h.settle(ctx, l)
+}
+
+// fenceEarlierEras precedes a new segment. An owner in a restored cluster drops all segments before
+// its own. If the restore is given up, the fence tells the next owner that some may be gone.
+func (h *Holder) fenceEarlierEras(l *log, name store.Log, epoch uint64) error {
+	first := store.EraOf(epoch).First()
+	if first <= l.fence {
+		return nil
+	}
+	if err := h.roomForRow(4); err != nil {
+		return err
+	}
+	return h.change(l, true, row{kind: rowFence, log: name, a: first})
 }
 
 func fenced(l *log, epoch uint64) error {
