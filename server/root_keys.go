@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/cairn-storage/cairn/internal/version"
+	"github.com/cairn-storage/cairn/node/root"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/server/keyguard"
 	"github.com/cairn-storage/cairn/store"
@@ -29,12 +30,15 @@ func (s *Server) keyGeneration() store.Era {
 	return store.Era(view.Cluster().GetEra())
 }
 
-func (s *Server) waitKeysReplicated(ctx context.Context) error {
-	nodes := s.cfg.Nodes()
-	if len(nodes) == 0 {
-		return ErrNoNode
+// atRoot binds a call to the root client of a node that is running when the call is made.
+func (s *Server) atRoot(call func(*root.Client, context.Context) error) func(context.Context) error {
+	return func(ctx context.Context) error {
+		nodes := s.cfg.Nodes()
+		if len(nodes) == 0 {
+			return ErrNoNode
+		}
+		return call(nodes[0].Root(), ctx)
 	}
-	return nodes[0].Root().WaitReplicated(ctx)
 }
 
 func (s *Server) reportRootKeys(r *pb.ReportReply) { r.RootKeys = s.rootKeys.Report() }

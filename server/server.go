@@ -15,6 +15,7 @@ import (
 	"github.com/cairn-storage/cairn/internal/egress"
 	"github.com/cairn-storage/cairn/internal/forwarded"
 	"github.com/cairn-storage/cairn/node"
+	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/objectapi/sse"
 	"github.com/cairn-storage/cairn/objectapi/targets"
 	"github.com/cairn-storage/cairn/server/admin"
@@ -91,7 +92,8 @@ func Start(ctx context.Context, cfg Config) (*Server, error) {
 	s.bucketKeys = sse.New(cfg.Names, key, s.rootKeys.Ring()...)
 	s.kms.Generation = s.keyGeneration
 	s.kms.MayDestroy = s.mayDestroyKeys
-	s.bucketKeys.Follow(s.keyGeneration, s.waitKeysReplicated)
+	s.bucketKeys.Follow(s.keyGeneration, s.atRoot((*root.Client).WaitReplicated))
+	s.bucketKeys.FollowRunning(s.atRoot((*root.Client).WaitReplicatedToRunning))
 	s.targets = targets.New(cfg.Names, s.kms, guard)
 	if err := s.start(ctx); err != nil {
 		return nil, errors.Join(err, s.Close())

@@ -2,6 +2,7 @@ package root
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -27,6 +28,18 @@ const (
 // and from cluster version 4 every former voter has [SavedKeys]. Only a node itself knows whether it
 // is one. If a node is down or behind, the error is [store.KindUnavailable].
 func (c *Client) WaitReplicated(ctx context.Context) error {
+	return c.waitReplicated(ctx, func(error) bool { return false })
+}
+
+// WaitReplicatedToRunning is [Client.WaitReplicated] for the nodes that respond. The others get no
+// later change of the metadata either.
+func (c *Client) WaitReplicatedToRunning(ctx context.Context) error {
+	return c.waitReplicated(ctx, func(err error) bool { return ctx.Err() == nil && !errors.Is(err, errBehind) })
+}
+
+var errBehind = errors.New("its replica of the root group has not caught up")
+
+func (c *Client) waitReplicated(ctx context.Context, excused func(error) bool) error {
 	if err := c.Sync(ctx); err != nil {
 		return err
 	}
@@ -45,7 +58,7 @@ func (c *Client) WaitReplicated(ctx context.Context) error {
 			case c.view.Version() >= version.V4:
 				_, err = rpc.RootSaveKeys.Call(ctx, c.fabric, node, nil)
 			}
-			if err == nil {
+			if err == nil || excused(err) {
 				return nil
 			}
 			return &store.Error{
@@ -61,13 +74,16 @@ func (c *Client) WaitReplicated(ctx context.Context) error {
 // waitApplied waits until the replica on a node has reached an epoch.
 func (c *Client) waitApplied(ctx context.Context, node placement.NodeID, epoch uint64) error {
 	noRows := &pb.WatchRequest{After: []byte{0xff}}
-	for {
+	for responded := false; ; responded = true {
 		reply, err := rpc.RootWatch.Call(ctx, c.fabric, node, noRows)
+		if err != nil && responded {
+			return errBehind
+		}
 		if err != nil || reply.Epoch >= epoch {
 			return err
 		}
 		if err := retry.Sleep(ctx, replicatedPoll); err != nil {
-			return err
+			return errBehind
 		}
 	}
 }

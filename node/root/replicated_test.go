@@ -29,6 +29,7 @@ func TestWaitReplicatedNeedsEveryVoter(t *testing.T) {
 	err := s.WaitReplicated(ctx)
 	require.True(t, store.Is(err, store.KindUnavailable))
 	require.ErrorContains(t, err, "b1 is down or behind")
+	require.NoError(t, s.WaitReplicatedToRunning(ctx))
 
 	// The voter returns three entries behind, and applies one each time it is asked.
 	want, _ := s.view.Epoch()
@@ -44,4 +45,8 @@ func TestWaitReplicatedNeedsEveryVoter(t *testing.T) {
 	})
 	require.NoError(t, s.WaitReplicated(ctx))
 	require.Equal(t, want, applied.Load())
+
+	applied.Store(want - 3)
+	require.NoError(t, s.WaitReplicatedToRunning(ctx))
+	require.Equal(t, want, applied.Load(), "a voter that responds is waited for")
 }

@@ -23,6 +23,12 @@ func (k *Keys) Follow(generation kms.Generation, replicated func(context.Context
 	k.replicated = replicated
 }
 
+// FollowRunning sets what [Keys.Change] waits for: as in [Keys.Follow], but without the nodes that
+// are down, because a client is waiting.
+func (k *Keys) FollowRunning(replicated func(context.Context) error) {
+	k.replicatedToRunning = replicated
+}
+
 // WaitReplicated returns once the key versions that exist now would survive a recovery. Until then,
 // an object that a recovery would keep must not be moved to one of them.
 func (k *Keys) WaitReplicated(ctx context.Context) error {
@@ -32,7 +38,7 @@ func (k *Keys) WaitReplicated(ctx context.Context) error {
 	return k.replicated(ctx)
 }
 
-// newKeyAge is how long a node that is down keeps objects from moving to a version of a KMS key.
+// newKeyAge is how long a node that is behind keeps objects from moving to a version of a KMS key.
 const newKeyAge = 24 * time.Hour
 
 // moveTarget names the key versions that an object needs after a move, and did not need before.
@@ -43,8 +49,11 @@ type moveTarget struct {
 	bucketVersion uint32
 }
 
-// awaitMovable has the keys of an object's next envelope replicated. New keys need every node.
+// awaitMovable has the keys of an object's next envelope replicated. New keys need every running node.
 func (k *Keys) awaitMovable(ctx context.Context, b *bucket.Bucket, before, after []byte) error {
+	if k.replicatedToRunning == nil {
+		return nil
+	}
 	from, err := decodeEnvelope(before)
 	if err != nil {
 		return err
@@ -73,7 +82,7 @@ func (k *Keys) awaitMovable(ctx context.Context, b *bucket.Bucket, before, after
 	if _, passed := k.movable.Load(target); passed {
 		return nil
 	}
-	if err := k.WaitReplicated(ctx); err != nil && (isNew || ctx.Err() != nil) {
+	if err := k.replicatedToRunning(ctx); err != nil && (isNew || ctx.Err() != nil) {
 		return err
 	}
 	k.movable.Store(target, true)

@@ -2,6 +2,7 @@ package sse
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -100,26 +101,27 @@ func TestNoObjectMovesToANewKeyThatCanBeLost(t *testing.T) {
 		time.Sleep(time.Until(store.Epoch2020.Add(time.Hour)))
 		ctx, mem := t.Context(), memstore.New()
 		k := New(mem, cluster)
-		nodeDown := store.Errorf(store.KindUnavailable, "replicate keys", "a node is down")
-		replicated := error(nodeDown)
-		k.Follow(nil, func(context.Context) error { return replicated })
+		nodeBehind := store.Errorf(store.KindUnavailable, "replicate keys", "a node is behind")
+		replicated := error(nodeBehind)
+		k.Follow(nil, func(context.Context) error { return errors.New("another node is down") })
+		k.FollowRunning(func(context.Context) error { return replicated })
 		o := must(k.Generate(ctx, newBucket(t, mem, bucket.Docs{}), "x", choices[0]))
 		key := must(k.kms.Create(ctx, kms.Spec{Owner: k.now(t).Owner}))
 		move := func() error {
 			_, err := k.Change(ctx, k.now(t), "x", &o, Choice{Info: Info{Mode: KMS, KeyID: key.ID}})
 			return err
 		}
-		require.ErrorIs(t, move(), nodeDown)
+		require.ErrorIs(t, move(), nodeBehind)
 		replicated = nil
 		require.NoError(t, move())
-		replicated = nodeDown
+		replicated = nodeBehind
 		require.NoError(t, move(), "every node has had the key")
 
 		must(k.kms.Rotate(ctx, key.ID))
-		require.ErrorIs(t, move(), nodeDown)
+		require.ErrorIs(t, move(), nodeBehind)
 		time.Sleep(newKeyAge + time.Hour)
 		require.NoError(t, move())
 		must(k.Rotate(ctx, k.now(t)))
-		require.ErrorIs(t, move(), nodeDown)
+		require.ErrorIs(t, move(), nodeBehind)
 	})
 }

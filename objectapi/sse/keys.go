@@ -27,6 +27,8 @@ type Keys struct {
 	generation kms.Generation
 	replicated func(context.Context) error
 
+	replicatedToRunning func(context.Context) error // set by FollowRunning
+
 	movable sync.Map // has each moveTarget that awaitMovable has passed
 }
 
