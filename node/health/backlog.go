@@ -21,14 +21,13 @@ type backlog struct {
 	damagedDisks map[placement.DiskID]bool // of nodes of 0.2.0, which do not name the slots
 
 	uncompared map[placement.DiskID]*pb.DiskReport // may be old images, which lack any number of shards
-	reporting  map[placement.DiskID]bool           // disks that are open and have not failed
 }
 
 func (f *Facts) backlog() *backlog {
 	b := &backlog{
 		missing: map[placement.PGID][]*pb.MissingShards{}, unknown: []uint32{},
 		damaged: map[placement.PGID]uint16{}, damagedDisks: map[placement.DiskID]bool{},
-		uncompared: map[placement.DiskID]*pb.DiskReport{}, reporting: map[placement.DiskID]bool{},
+		uncompared: map[placement.DiskID]*pb.DiskReport{},
 	}
 	for _, g := range f.Groups {
 		if g.Id != uint32(root.Group) { // which has no blobs
@@ -43,7 +42,6 @@ func (f *Facts) backlog() *backlog {
 		for pg, slots := range r.GetDamagedSlots() {
 			b.damaged[placement.PGID(pg)] |= uint16(slots)
 		}
-		b.reporting[placement.DiskID(d.Id)] = r != nil && !r.Failed
 		if r.GetUncompared() || len(r.GetUncomparedPgs()) > 0 {
 			b.uncompared[placement.DiskID(d.Id)] = r
 		}
@@ -101,15 +99,11 @@ func (b *backlog) damagedIn(pg *placement.PG) uint16 {
 	return b.damaged[pg.ID] | slotsOn(pg, func(d placement.DiskID) bool { return b.damagedDisks[d] })
 }
 
-// uncomparedIn returns the slots of a placement group whose disks may be old images. A disk that
-// has nothing to be compared with counts as it is, until another holder returns.
+// uncomparedIn returns the slots of a placement group whose disks may be old images.
 func (b *backlog) uncomparedIn(pg *placement.PG) uint16 {
 	return slotsOn(pg, func(d placement.DiskID) bool {
 		r := b.uncompared[d]
-		if !r.GetUncompared() && !slices.Contains(r.GetUncomparedPgs(), uint32(pg.ID)) {
-			return false
-		}
-		return slices.ContainsFunc(pg.Holders, func(other placement.DiskID) bool { return other != d && b.reporting[other] })
+		return r.GetUncompared() || slices.Contains(r.GetUncomparedPgs(), uint32(pg.ID))
 	})
 }
 

@@ -17,6 +17,8 @@ import (
 // listPage is how many shards are asked of a disk at a time.
 const listPage = 2000
 
+var errGroupChanged = errors.New("the placement group changed during the comparison")
+
 // comparison is that of one slot with the others of its placement group.
 type comparison struct {
 	*comparer
@@ -25,26 +27,35 @@ type comparison struct {
 	seen map[disk.HourDigest]bool // the slot's own, and those that were listed
 }
 
+// evidence says whether a comparison has found all shards that a disk lacks.
+type evidence int
+
+const (
+	tooLittle evidence = iota
+	enough             // nothing failed, and half of the other holders, rounded down, have answered
+	onlyCopy           // the disk serves the group alone: no other complete copy has answered
+)
+
 // compare marks the shards of a group that the disk lacks. Holders that do not answer
-// are added to silent, and those in it are not asked. enough is set if nothing else failed, and
-// at least half of the other holders, rounded down, have answered.
-func (c *comparer) compare(ctx context.Context, pg *placement.PG, silent map[placement.DiskID]error) (enough bool, last error) {
+// are added to silent, and those in it are not asked.
+func (c *comparer) compare(ctx context.Context, pg *placement.PG, silent map[placement.DiskID]error) (_ evidence, last error) {
 	topo, err := c.cfg.Root.View().Topology()
 	if err != nil {
-		return false, err
+		return tooLittle, err
 	}
 	x := comparison{
 		comparer: c, pg: pg, slot: uint8(slices.Index(pg.Holders, c.id)), seen: map[disk.HourDigest]bool{},
 	}
 	own, err := c.disk.SlotDigest(ctx, uint32(pg.ID), pg.Encoding.Index(int(x.slot)))
 	if err != nil {
-		return false, err
+		return tooLittle, err
 	}
 	for _, h := range own {
 		x.seen[h] = true
 	}
 	asked, answered, failed := 0, 0, false
-	for _, other := range pg.Holders {
+	witnessed := false
+	for slot, other := range pg.Holders {
 		if node, ok := topo.NodeOf(other); ok && other != c.id && topo.Counted(other) {
 			asked++
 			if err := x.with(ctx, node.ID, other, silent); err != nil {
@@ -53,9 +64,20 @@ func (c *comparer) compare(ctx context.Context, pg *placement.PG, silent map[pla
 				continue
 			}
 			answered++
+			witnessed = witnessed || pg.PrevOf(slot) == 0
 		}
 	}
-	return last == nil || !failed && answered >= max(asked/2, 1), last
+	policy := c.cfg.Root.View().Policy(pg.Policy)
+	replicated := policy != nil && policy.K == 1 && len(pg.Holders) > 1
+	switch {
+	case failed:
+		return tooLittle, last
+	case replicated && !witnessed:
+		return onlyCopy, last
+	case last == nil || answered >= max(asked/2, 1):
+		return enough, last
+	}
+	return tooLittle, last
 }
 
 // with looks through the hours in which another holder has other blobs.
@@ -125,7 +147,7 @@ func (x *comparison) check(ctx context.Context, id disk.ShardID) error {
 		return err
 	}
 	if now := x.cfg.Root.View().PG(x.pg.ID); now == nil || now.Gen != x.pg.Gen {
-		return errors.New("the placement group changed during the comparison")
+		return errGroupChanged
 	}
 	if states[0] == disk.Deleted {
 		if err := x.disk.DropTombstone(ctx, id.Blob); err != nil {

@@ -33,6 +33,7 @@
 // A group whose comparison was not complete is tried again within an hour. Nothing but the
 // marks is stored: all groups are compared when a disk is opened, as it may have come back
 // as an older image of itself, and again a minute later, when the other holders are back too.
+// A disk that is opened as the only remaining copy of a group is compared with the metadata.
 //
 // # Journals
 //

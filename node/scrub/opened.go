@@ -1,14 +1,17 @@
 package scrub
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // A disk that is opened may be an older image of itself. It is compared at once, and promises do not
@@ -70,15 +73,47 @@ func (c *comparer) compareRemaining(ctx context.Context, done map[placement.PGID
 			silent[placement.DiskID(d.Id)] = errHolderDown
 		}
 	}
+	alone := map[placement.PGID]*placement.PG{}
+	for _, pg := range groups {
+		if done[pg.ID] {
+			continue
+		}
+		found, _ := c.compare(ctx, pg, silent) // the regular rounds report errors
+		done[pg.ID] = found == enough
+		if found == onlyCopy {
+			alone[pg.ID] = pg
+		}
+	}
+	if len(alone) > 0 && c.compareWithMetadata(ctx, alone) == nil {
+		for id := range alone {
+			done[id] = true
+		}
+	}
 	var left []uint32
 	for _, pg := range groups {
-		if !done[pg.ID] {
-			done[pg.ID], _ = c.compare(ctx, pg, silent) // the regular rounds report errors
-		}
 		if !done[pg.ID] {
 			left = append(left, uint32(pg.ID))
 		}
 	}
 	c.left.Store(&left)
 	return len(left) == 0
+}
+
+// compareWithMetadata marks the shards that the disk lacks of the groups' referenced blobs. It reads
+// all metadata, and so is only for groups without another holder to compare with.
+func (c *comparer) compareWithMetadata(ctx context.Context, groups map[placement.PGID]*placement.PG) error {
+	defer c.cfg.Filler.Mend()
+	var failed error
+	err := c.cfg.Filler.EachRef(ctx, func(_ store.NS, _ string, blob store.BlobID) {
+		pg := groups[placement.PGID(blob.PG())]
+		if pg == nil || failed != nil {
+			return
+		}
+		if now := c.cfg.Root.View().PG(pg.ID); now == nil || now.Gen != pg.Gen {
+			failed = errGroupChanged
+			return
+		}
+		failed = c.disk.MarkMissing(disk.ShardID{Blob: blob, Index: pg.Encoding.Index(slices.Index(pg.Holders, c.id))})
+	})
+	return cmp.Or(err, failed)
 }

@@ -158,3 +158,34 @@ func TestOldDiskImageIsNotCountedOn(t *testing.T) {
 	c.await(func() bool { return health.Compute(factsOf(c.Cluster)).Verdict == health.Healthy })
 	require.Equal(t, all, c.slots(blob))
 }
+
+// One of two copies is gone. The other is counted on only if it is no old image.
+func TestOnlyCopyIsComparedWithTheMetadata(t *testing.T) {
+	t.Parallel()
+	c := startWithBucket(t, testcluster.Options{Zones: 2, Nodes: 1, Machines: objects})
+	path := c.DiskPath("a1")
+	image := filepath.Join(t.TempDir(), "image")
+	restart(c.Cluster, "a1", func() { require.NoError(t, os.CopyFS(image, os.DirFS(path))) })
+	c.WaitReady()
+	c.st = c.Node("a1").Store()
+	c.object("newest", 1<<20)
+	peer := health.Loss{Nodes: []uint32{uint32(c.Node("b1").ID())}}
+	c.Stop("b1")
+	needsPeer := func() bool {
+		last, err := factsOf(c.Cluster).LastCopies(peer, nil)
+		return err != nil || last.Groups > 0
+	}
+	c.Stop("a1")
+	c.Restart("a1")
+	c.await(func() bool { return !needsPeer() })
+
+	c.Stop("a1")
+	require.NoError(t, os.RemoveAll(path))
+	require.NoError(t, os.Rename(image, path))
+	c.Restart("a1")
+	c.await(func() bool {
+		disks := factsOf(c.Cluster).ReportOf(uint32(c.Node("a1").ID())).GetDisks()
+		return len(disks) == 1 && disks[0].Bad > 0
+	})
+	c.await(needsPeer)
+}
