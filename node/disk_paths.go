@@ -294,8 +294,10 @@ func (n *Node) checkFound(ctx context.Context, p *diskPath) error {
 	return n.checkDiskFree(ctx, row)
 }
 
-func (n *Node) diskByUUID(uuid []byte) *pb.DiskRow {
-	for _, d := range n.root.View().Disks() {
+func (n *Node) diskByUUID(uuid []byte) *pb.DiskRow { return diskByUUID(n.root.View(), uuid) }
+
+func diskByUUID(view *root.View, uuid []byte) *pb.DiskRow {
+	for _, d := range view.Disks() {
 		if bytes.Equal(d.Uuid, uuid) {
 			return d
 		}

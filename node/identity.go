@@ -76,10 +76,8 @@ type Identity struct {
 
 	// AddedDisks are those of `cairn disk add`.
 	AddedDisks []config.Disk `json:"added_disks,omitempty"`
-	// DrainedPaths are the paths whose disks are drained, and HasPeers says that the cluster
-	// has other nodes. A sole voter records both from cluster version 4.
-	DrainedPaths []string `json:"drained_paths,omitempty"`
-	HasPeers     bool     `json:"has_peers,omitempty"`
+	// Layout is recorded by a sole voter from cluster version 4.
+	Layout *diskLayout `json:"layout,omitempty"`
 	// FailedDisks are the UUIDs of the disks that have failed and were not reopened since.
 	FailedDisks []hexBytes `json:"failed_disks,omitempty"`
 

@@ -2,6 +2,7 @@ package node
 
 import (
 	"bytes"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"os"
@@ -59,7 +60,7 @@ func disksOf(configured []config.Disk, cluster []byte) (disks []mirror.Disk, err
 			return nil, fmt.Errorf("identify %s: %w", d.Path, err)
 		}
 		if err == nil && (cluster == nil || bytes.Equal(s.Cluster[:], cluster)) {
-			disks = append(disks, mirror.Disk{Path: d.Path, Drive: s.drive})
+			disks = append(disks, mirror.Disk{Path: d.Path, UUID: hex.EncodeToString(s.UUID[:]), Drive: s.drive})
 		}
 	}
 	return disks, nil

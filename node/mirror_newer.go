@@ -111,6 +111,11 @@ func (n *Node) admitDisk(path string, uuid [16]byte) error {
 			return n.stopOutOfDate(newer)
 		}
 	}
+	if !a.has(uuid) {
+		if err := n.keepFormerMirrors(); err != nil {
+			return err
+		}
+	}
 	a.add(path, uuid)
 	return nil
 }
@@ -162,6 +167,9 @@ func (n *Node) isAhead(a *admissions, dir string, uuid [16]byte) (bool, error) {
 // mirrorIsNewer is the test of [mirror.FS.Protect]. A mirror may have become readable since its
 // disk was admitted.
 func (n *Node) mirrorIsNewer(dir string) (bool, error) {
+	if n.isBookmarked(dir) {
+		return false, errNotCompared
+	}
 	found, err := look(mirror.DiskOf(dir))
 	if err != nil {
 		return false, err
@@ -197,8 +205,8 @@ func (n *Node) missingMirrorDisk() error {
 	if !n.mirroredBefore || !n.soleVoter() {
 		return nil
 	}
-	for _, d := range n.cfg.Disks {
-		if !n.admissions.hasPath(d.Path) && !n.isDrained(d.Path) {
+	for _, d := range n.Disks() {
+		if !n.admissions.hasPath(d.Path) && !isDrained(n.root.View(), n.diskRowAt(d.Path), n.data.Sound(d.Path)) {
 			return fmt.Errorf("%s may have a newer metadata mirror, and has been missing since the start", d.Path)
 		}
 	}

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -26,8 +27,8 @@ func (n *Node) checkEnoughDisks(disks []mirror.Disk) error {
 		return nil
 	}
 	missing := n.awaitedPaths(disks)
-	disks = n.undrained(disks)
-	alone := len(n.id.Seeds) == 0 && !n.layout.hasPeers
+	disks = n.layout.Load().undrained(disks)
+	alone := len(n.id.Seeds) == 0 && !n.layout.Load().HasPeers
 	notesProgress := version.Active(n.id.ClusterVersion) >= version.V4
 	switch {
 	case len(disks) == 0 && len(missing) == 1 && alone && notesProgress:
@@ -46,17 +47,13 @@ func (n *Node) invalidateMirror(disks []mirror.Disk) error {
 	if !n.soleVoter() {
 		return mirror.Invalidate(disks)
 	}
-	total := len(n.undrained(disks)) + len(n.awaitedPaths(disks))
-	return mirror.InvalidateAmong(mirror.MarkDrained(disks, n.layout.drainedPaths), total)
-}
-
-func (n *Node) undrained(disks []mirror.Disk) []mirror.Disk {
-	return slices.DeleteFunc(slices.Clone(disks), func(d mirror.Disk) bool { return slices.Contains(n.layout.drainedPaths, d.Path) })
+	total := len(n.layout.Load().undrained(disks)) + len(n.awaitedPaths(disks))
+	return mirror.InvalidateAmong(mirror.MarkDrained(disks, n.layout.Load().unread()), total)
 }
 
 // awaitedPaths returns the paths of the missing disks that count.
 func (n *Node) awaitedPaths(present []mirror.Disk) []string {
-	return exceptPaths(mayReturn(n.cfg, missingPaths(n.Disks(), present)), n.layout.drainedPaths)
+	return n.layout.Load().awaited(mayReturn(n.cfg, missingPaths(n.Disks(), present)), present)
 }
 
 // mayReturn leaves out the paths that are about to be formatted.
@@ -92,13 +89,24 @@ func confirmMirror(cfg *config.Config, id *Identity) (*mirror.Found, error) {
 	}
 	readable := slices.DeleteFunc(slices.Clone(disks), func(d mirror.Disk) bool { return !hasPointer(d) })
 	missing := mayReturn(cfg, missingPaths(all, readable))
-	awaited := exceptPaths(missing, id.DrainedPaths)
-	oneSufficed := len(id.DrainedPaths) > 0 && len(all)-len(id.DrainedPaths) <= 2 // for a revocation
-	if len(awaited) > 0 && (len(missing) > 1 || oneSufficed) {
+	found, err := mirror.Find(disks)
+	if found == nil {
+		return nil, err
+	}
+	layout := cmp.Or(id.Layout, &diskLayout{})
+	if id.Layout == nil && len(missing) > 1 {
+		layout, err = readMirroredLayout(cfg, found, id)
+		if err != nil {
+			return nil, conflict("read the metadata mirror", err, lostDisksHint)
+		}
+	}
+	awaited := layout.awaited(missing, readable)
+	oneSufficed := len(layout.Drained) > 0 && len(layout.Staying) <= 2 // for a revocation
+	if len(awaited) > 1 || len(awaited) == 1 && oneSufficed {
 		return nil, conflict("read the metadata mirror",
 			fmt.Errorf("it may be out of date, and %s cannot be read to check that", strings.Join(awaited, ", ")), lostDisksHint)
 	}
-	return mirror.Find(disks)
+	return found, nil
 }
 
 func hasPointer(d mirror.Disk) bool {

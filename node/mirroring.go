@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -67,15 +68,17 @@ func (n *Node) openMirror() error {
 	if err := n.checkMirrorIsNotNewer(disks); err != nil {
 		return err
 	}
-	n.layout = voterLayout{drainedPaths: n.id.DrainedPaths, hasPeers: n.id.HasPeers}
-	if len(n.id.Seeds) == 0 { // for other nodes, only the replicas tell whether it is a sole voter
+	n.layout.Store(cmp.Or(n.id.Layout, &diskLayout{}))
+	n.layout.recorded = n.id.Layout != nil
+	// Otherwise only the replicas tell whether it is a sole voter, and which disks are drained.
+	if len(n.id.Seeds) == 0 && (n.layout.recorded || len(disks) == 0) {
 		if err := n.checkEnoughDisks(disks); err != nil {
 			return err
 		}
 	}
 	n.mirroredBefore = slices.ContainsFunc(disks, hasPointer)
 	n.mirror = mirror.New(n.cfg.Dir, n.log, n.diskHangs)
-	n.mirror.SetDrained(n.id.DrainedPaths, n.id.DrainedPaths)
+	n.useLayout(n.layout.Load())
 	n.mirror.Protect(n.mirrorIsNewer)
 	n.onClose(n.mirror.Close)
 	return n.admitAtStart(disks)
@@ -143,6 +146,7 @@ func (n *Node) renewMirror() error {
 	if err != nil {
 		return err
 	}
+	n.layout.dirDrive, _ = driveOf(metaDir(n.cfg)) // attachMirror reports the error
 	if n.admissions.incarnation != n.id.Incarnation {
 		n.admissions, err = loadAdmissions(n.cfg.Dir, n.id.Incarnation, n.host.LogLength())
 		if err != nil {
@@ -154,6 +158,13 @@ func (n *Node) renewMirror() error {
 		return err
 	}
 	if n.soleVoter() {
+		if !n.layout.recorded && n.checkEnoughDisks(disks) != nil {
+			layout, err := readLayout(n.root, n.id.Node)
+			if err != nil {
+				return errors.Join(n.checkEnoughDisks(disks), err)
+			}
+			n.useLayout(layout)
+		}
 		if err := n.checkEnoughDisks(disks); err != nil {
 			return err
 		}

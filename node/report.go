@@ -27,6 +27,10 @@ func (n *Node) serveReport(ctx context.Context) {
 			if err := n.missingMirrorDisk(); err != nil && n.isReady() {
 				r.CollectionHeld = err.Error()
 			}
+			if n.ClusterVersion() >= version.V4 {
+				r.MetaDrive = n.layout.dirDrive
+			}
+			r.UnrecordedDrains = n.unrecordedDrains()
 			n.completeReport(r)
 		},
 		Scrub: func(d placement.DiskID) *pb.ScrubReport {

@@ -41,6 +41,8 @@ type Restored struct {
 	Disks  int       `json:"disks"`  // that were found to be the cluster's
 	// KeptMirror is where the lost directory was rebuilt from its metadata mirror.
 	KeptMirror string `json:"kept_mirror,omitempty"`
+	// MirrorAwaited says that the node does that when a missing disk returns.
+	MirrorAwaited bool `json:"mirror_awaited,omitempty"`
 }
 
 // restorer restores one node.
@@ -86,7 +88,7 @@ func Restore(ctx context.Context, cfg *config.Config, from *backup.Backup, era s
 	if err != nil {
 		return nil, err
 	}
-	kept, err := r.keepMirror(mirrors)
+	kept, awaited, err := r.keepMirror(mirrors, len(id.Seeds) == 0)
 	if err != nil {
 		return nil, err
 	}
@@ -104,7 +106,7 @@ func Restore(ctx context.Context, cfg *config.Config, from *backup.Backup, era s
 		return nil, err
 	}
 	id.Restoring = false
-	return &Restored{id.Name, r.Era, groups, len(disks), kept}, id.write(filepath.Join(cfg.Dir, identityFile))
+	return &Restored{id.Name, r.Era, groups, len(disks), kept, awaited}, id.write(filepath.Join(cfg.Dir, identityFile))
 }
 
 func viewOf(ctx context.Context, b *backup.Backup) (*root.View, error) {

@@ -5,12 +5,9 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cairn-storage/cairn/internal/offsite"
-	"github.com/cairn-storage/cairn/node/backup"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/store"
@@ -20,17 +17,8 @@ func TestDirectoriesFromBeforeARestoreStop(t *testing.T) {
 	const why = "is from before a restore of the cluster: "
 	c := startProcesses(t, "a1", "b1", "c1")
 	stranger := startProcesses(t, "a1").nodes[0]
-	ctx, target := t.Context(), offsite.Dir(t.TempDir())
-	var manifest string
-	require.Eventually(t, func() bool {
-		m, err := c.nodes[0].Backups().Take(ctx, func(o backup.Object) error { return target.Put(ctx, o.Name, o.Data) })
-		if err == nil {
-			manifest = m.ID
-		}
-		return err == nil
-	}, time.Minute, 100*time.Millisecond)
-	from, err := backup.Open(ctx, target, manifest, c.nodes[0].ClusterKey())
-	require.NoError(t, err)
+	ctx := t.Context()
+	from := takeBackup(t, c.nodes[0])
 	var old []config.Config
 	for i, cfg := range c.cfgs {
 		c.stops[i]()
@@ -44,7 +32,7 @@ func TestDirectoriesFromBeforeARestoreStop(t *testing.T) {
 
 	alone := fabric.NewNetwork().Join(1)
 	defer alone.Close()
-	_, err = Open(&old[0], Options{Fabric: alone, Logger: slog.New(slog.DiscardHandler)})
+	_, err := Open(&old[0], Options{Fabric: alone, Logger: slog.New(slog.DiscardHandler)})
 	require.ErrorContains(t, err, why+"its disk")
 	require.ErrorContains(t, rejected(t, &old[1]), why+"its disk")
 

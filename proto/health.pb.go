@@ -45,6 +45,8 @@ type ReportReply struct {
 	MetaMirrored      bool                   `protobuf:"varint,31,opt,name=meta_mirrored,json=metaMirrored,proto3" json:"meta_mirrored,omitempty"`                                                                                          // a data disk has a mirror of its metadata
 	MirrorProblem     string                 `protobuf:"bytes,32,opt,name=mirror_problem,json=mirrorProblem,proto3" json:"mirror_problem,omitempty"`                                                                                        // why none has
 	CollectionHeld    string                 `protobuf:"bytes,35,opt,name=collection_held,json=collectionHeld,proto3" json:"collection_held,omitempty"`                                                                                     // why it collects no orphans; absent in release 0.2.0
+	UnrecordedDrains  []uint32               `protobuf:"varint,36,rep,packed,name=unrecorded_drains,json=unrecordedDrains,proto3" json:"unrecorded_drains,omitempty"`                                                                       // drained disks that a sole voter still needs to start; from cluster version 4
+	MetaDrive         uint64                 `protobuf:"fixed64,37,opt,name=meta_drive,json=metaDrive,proto3" json:"meta_drive,omitempty"`                                                                                                  // see DiskBeat.drive; from cluster version 4
 	CertificateExpiry map[string]int64       `protobuf:"bytes,33,rep,name=certificate_expiry,json=certificateExpiry,proto3" json:"certificate_expiry,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // Unix seconds, by use: ca, node, s3, nbd, admin
 	PlainAdminFrom    string                 `protobuf:"bytes,34,opt,name=plain_admin_from,json=plainAdminFrom,proto3" json:"plain_admin_from,omitempty"`                                                                                   // a host that recently used the admin API without TLS
 	Stalls            []*StallReport         `protobuf:"bytes,70,rep,name=stalls,proto3" json:"stalls,omitempty"`
@@ -214,6 +216,20 @@ func (x *ReportReply) GetCollectionHeld() string {
 		return x.CollectionHeld
 	}
 	return ""
+}
+
+func (x *ReportReply) GetUnrecordedDrains() []uint32 {
+	if x != nil {
+		return x.UnrecordedDrains
+	}
+	return nil
+}
+
+func (x *ReportReply) GetMetaDrive() uint64 {
+	if x != nil {
+		return x.MetaDrive
+	}
+	return 0
 }
 
 func (x *ReportReply) GetCertificateExpiry() map[string]int64 {
@@ -1597,8 +1613,7 @@ var File_health_proto protoreflect.FileDescriptor
 const file_health_proto_rawDesc = "" +
 	"\n" +
 	"\fhealth.proto\x12\x05cairn\x1a\n" +
-	"call.proto\x1a\tjob.proto\x1a\vscrub.proto\"\xf8\n" +
-	"\n" +
+	"call.proto\x1a\tjob.proto\x1a\vscrub.proto\"\xc4\v\n" +
 	"\vReportReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x14\n" +
 	"\x05build\x18\x02 \x01(\tR\x05build\x12\x19\n" +
@@ -1621,7 +1636,10 @@ const file_health_proto_rawDesc = "" +
 	"cluster_ms\x18\x14 \x01(\x03R\tclusterMs\x12#\n" +
 	"\rmeta_mirrored\x18\x1f \x01(\bR\fmetaMirrored\x12%\n" +
 	"\x0emirror_problem\x18  \x01(\tR\rmirrorProblem\x12'\n" +
-	"\x0fcollection_held\x18# \x01(\tR\x0ecollectionHeld\x12X\n" +
+	"\x0fcollection_held\x18# \x01(\tR\x0ecollectionHeld\x12+\n" +
+	"\x11unrecorded_drains\x18$ \x03(\rR\x10unrecordedDrains\x12\x1d\n" +
+	"\n" +
+	"meta_drive\x18% \x01(\x06R\tmetaDrive\x12X\n" +
 	"\x12certificate_expiry\x18! \x03(\v2).cairn.ReportReply.CertificateExpiryEntryR\x11certificateExpiry\x12(\n" +
 	"\x10plain_admin_from\x18\" \x01(\tR\x0eplainAdminFrom\x12*\n" +
 	"\x06stalls\x18F \x03(\v2\x12.cairn.StallReportR\x06stalls\x12\x18\n" +

@@ -2,7 +2,7 @@ package mirror
 
 import "slices"
 
-// SetDrained names the paths that the identity tells a restore to do without. Their pointers revoke
+// SetDrained names the UUIDs that the identity tells a restore to do without. Their pointers revoke
 // nothing. While the identity is being changed, pass its old and its new list; otherwise one list twice.
 func (m *FS) SetDrained(before, after []string) {
 	m.changes.Lock()
@@ -11,11 +11,11 @@ func (m *FS) SetDrained(before, after []string) {
 	m.drainedAfter = after
 }
 
-// MarkDrained returns a copy of disks in which those at the paths count for no revocation.
-func MarkDrained(disks []Disk, paths []string) []Disk {
+// MarkDrained returns a copy of disks in which those with the UUIDs count for no revocation.
+func MarkDrained(disks []Disk, uuids []string) []Disk {
 	disks = slices.Clone(disks)
 	for i, d := range disks {
-		disks[i].drained = slices.Contains(paths, d.Path)
+		disks[i].drained = slices.Contains(uuids, d.UUID)
 	}
 	return disks
 }
@@ -28,8 +28,8 @@ func (m *FS) mark(disks []Disk) []Disk {
 // quorum returns how many disks must store the revocation of a generation.
 func (m *FS) quorum(g *generation) int {
 	total := 0
-	for path := range g.told {
-		if !slices.Contains(m.drainedBefore, path) || !slices.Contains(m.drainedAfter, path) {
+	for _, uuid := range g.told {
+		if !slices.Contains(m.drainedBefore, uuid) || !slices.Contains(m.drainedAfter, uuid) {
 			total++
 		}
 	}

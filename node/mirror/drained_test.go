@@ -23,7 +23,9 @@ func TestDrainedDisksAloneRevokeNothing(t *testing.T) {
 			h := newHost(t)
 			h.disks = append(h.disks, Disk{Path: t.TempDir(), Drive: 4})
 			staying := h.disks[:2]
-			drained := []string{h.disks[2].Path, h.disks[3].Path}
+			drained := []string{"third", "fourth"}
+			h.disks[2].UUID = drained[0]
+			h.disks[3].UUID = drained[1]
 			h.fs.SetDrained(drained, drained)
 			require.NoError(t, h.fs.Attach(staying[0], h.disks, contents))
 			for _, d := range staying {

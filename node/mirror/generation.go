@@ -18,6 +18,7 @@ import (
 // Disk is a data disk of this node that is mounted and formatted.
 type Disk struct {
 	Path  string
+	UUID  string
 	Drive uint64 // equal for paths on one physical device
 	Hung  bool   // it is given pointers, but not waited for; see [FS.MarkHung]
 	// Failed: it has failed or is not open. It is given pointers, but hardly waited for.
@@ -44,9 +45,9 @@ var ErrTooFewDisks = errors.New("a mirror needs working disks on two devices bes
 // generation is one attached mirror.
 type generation struct {
 	disk    Disk
-	all     []Disk          // that have pointers
-	told    map[string]bool // the paths that were ever among all
-	names   []string        // see Contents
+	all     []Disk            // that have pointers
+	told    map[string]string // the paths that were ever among all, each with its last UUID
+	names   []string          // see Contents
 	pointer pointer
 	// root keeps operations on the disk even if it is unmounted lazily.
 	root   *os.Root
@@ -83,7 +84,7 @@ func (m *FS) Attach(to Disk, all []Disk, c Contents) error {
 	if err != nil {
 		return m.failed(to, err)
 	}
-	g := &generation{disk: to, told: map[string]bool{}, names: c.Names, pointer: pointer{Generation: rand.Text(), Key: []byte(rand.Text()), Restores: c.Restores}}
+	g := &generation{disk: to, told: map[string]string{}, names: c.Names, pointer: pointer{Generation: rand.Text(), Key: []byte(rand.Text()), Restores: c.Restores}}
 	g.pointFrom(all)
 	m.made.Store(g.pointer.Generation, true)
 	path := filepath.Join(to.Path, folder, g.pointer.Generation)
@@ -120,7 +121,7 @@ func (m *FS) Attach(to Disk, all []Disk, c Contents) error {
 func (g *generation) pointFrom(all []Disk) {
 	g.all = all
 	for _, d := range all {
-		g.told[d.Path] = true
+		g.told[d.Path] = d.UUID
 	}
 }
 

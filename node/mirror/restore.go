@@ -26,6 +26,11 @@ func Find(disks []Disk) (*Found, error) {
 	if p.Generation == "" {
 		return nil, err
 	}
+	return p.find(disks)
+}
+
+// find returns the generation that p names.
+func (p pointer) find(disks []Disk) (*Found, error) {
 	problem := errors.New("the disk that holds it is missing")
 	type reading struct {
 		disk   Disk
@@ -56,7 +61,7 @@ func Find(disks []Disk) (*Found, error) {
 	}
 	return nil, &store.Error{
 		Op: "read the metadata mirror", Kind: store.KindPrecondition, Err: problem,
-		Hint: "mount all disks and the node's directory; if they are lost, see `cairn restore --help`",
+		Hint: "mount all disks and the node's directory, and put the paths of `cairn disk add` into the configuration; if they are lost, see `cairn restore --help`",
 	}
 }
 

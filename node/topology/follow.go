@@ -132,6 +132,9 @@ func mirrorWaits(f *health.Facts, disk uint32) []string {
 		if d.Id == disk && moving {
 			return []string{"the metadata mirror has yet to move from " + path}
 		}
+		if d.Id == disk && slices.Contains(f.ReportOf(d.Node).GetUnrecordedDrains(), disk) {
+			return []string{"its node has yet to record that it can start without it"}
+		}
 	}
 	return nil
 }

@@ -1,11 +1,14 @@
 package topology
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -41,6 +44,30 @@ func (p *Plan) compareData(staying *placement.Topology, policies []placement.Pol
 		}
 	}
 }
+
+// compareMirror records that a sole voter keeps too few devices for its metadata mirror.
+func (p *Plan) compareMirror(f *health.Facts, row *pb.PlanRow) {
+	for _, n := range f.Nodes {
+		report := f.ReportOf(n.Id)
+		if !report.GetMetaMirrored() || slices.Contains(row.Nodes, n.Id) {
+			continue
+		}
+		drives := map[uint64]bool{}
+		for _, d := range f.Disks {
+			beat := f.Beats[placement.DiskID(d.Id)]
+			if d.Node == n.Id && beat != nil && !slices.Contains(row.Disks, d.Id) {
+				drives[cmp.Or(beat.Drive, uint64(d.Id))] = true
+			}
+		}
+		delete(drives, report.MetaDrive)
+		if len(drives) < 2 {
+			p.lose("the metadata, whose mirror needs disks on two other devices", placement.Margin{After: noNodes, Disks: 1}, placement.Margin{After: noNodes}, dataWords)
+		}
+	}
+}
+
+// noNodes is [placement.Margin.After] of what survives the loss of no node.
+var noNodes = [3]int{0, -1, -1}
 
 func dataWords(m placement.Margin) string {
 	if m.Disks > m.After[0] {

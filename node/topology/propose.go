@@ -102,6 +102,9 @@ func propose(f *health.Facts, c Change, goal *pb.Reencoding) (*Plan, error) {
 	if err := p.moveVotes(f, row); err != nil {
 		return nil, err
 	}
+	if len(c.Drain) > 0 {
+		p.compareMirror(f, row)
+	}
 	row.Ideal = uint64(p.IdealSlots)
 	p.Command = &pb.RootCommand{Cmd: &pb.RootCommand_ApplyPlan{ApplyPlan: &pb.ApplyPlan{Plan: row}}}
 	return p, nil

@@ -2,6 +2,7 @@ package topology
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -153,4 +154,23 @@ func TestADiskIsNotSafeUntilTheMirrorHasMoved(t *testing.T) {
 	f.Reports[1].MirrorProblem = health.MirrorMovesFrom + "/d1"
 	p := Follow(f, journals)
 	require.False(t, p.Complete || p.Drains[0].Safe)
+
+	f.Reports[1].MirrorProblem = ""
+	f.Reports[1].UnrecordedDrains = []uint32{1}
+	p = Follow(f, journals)
+	require.False(t, p.Complete || p.Drains[0].Safe, "the node could not start without it")
+}
+
+func TestADrainThatEndsTheMirrorSaysSo(t *testing.T) {
+	f := formed(t, 3, "a1")
+	for id, beat := range f.Beats {
+		beat.Drive = 100 + uint64(id)
+	}
+	f.Reports[1].MetaMirrored = true
+	f.Reports[1].MetaDrive = 101
+	for drained, ends := range map[string]bool{"1": false, "2": true} {
+		p, err := shrink(t, f, drained)
+		require.NoError(t, err)
+		require.Equal(t, ends, slices.ContainsFunc(p.Losses, func(l Loss) bool { return strings.Contains(l.Of, "mirror") }), drained)
+	}
 }

@@ -75,7 +75,9 @@ func runRestore(ctx context.Context, g *global, o *restoreOptions, url string) e
 	}
 	text := fmt.Sprintf("restored %s in generation %d; %d of its %d disks are intact; start it when all nodes are restored",
 		r.Node, r.Era, r.Disks, len(cfg.Disks))
-	if r.KeptMirror != "" {
+	if r.MirrorAwaited {
+		text += "\na missing disk may have a metadata mirror that is newer than the backup; if it returns, the node keeps that in " + r.KeptMirror
+	} else if r.KeptMirror != "" {
 		text += "\nthe disks had a metadata mirror, which may be newer than the backup; it is kept in " + r.KeptMirror +
 			`; to use it, see "Giving up a restore" in docs/operate/backup.md`
 	}
