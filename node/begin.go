@@ -38,12 +38,6 @@ func (n *Node) mustStart(ctx context.Context, step func(context.Context) error) 
 	}
 }
 
-func (n *Node) fatal(err error) {
-	if n.opts.OnFatal != nil {
-		n.opts.OnFatal(err)
-	}
-}
-
 func (n *Node) beginOnce(ctx context.Context) error {
 	writer, err := n.writerNumber(ctx)
 	if err != nil {
@@ -86,7 +80,7 @@ func (n *Node) openClients(writer uint32) {
 	n.onClose(func() error { n.blobs.Close(); return nil })
 	n.logs = journal.NewClient(n.fabric, view, n.root.Live())
 	n.filler = fill.Start(fill.Config{
-		Local: n.data, Remote: remote, Blobs: n.blobs, Root: n.root, Logger: n.log, PassOver: n.passOver, Used: n.used,
+		Local: n.disks.data, Remote: remote, Blobs: n.blobs, Root: n.root, Logger: n.log, PassOver: n.passOver, Used: n.used,
 		Kept: n.kept, Keepers: n.keepers,
 		Refs: func(ctx context.Context, visit func(store.NS, string, store.BlobID)) error {
 			return n.Backups().EachRef(ctx, visit)
@@ -96,26 +90,18 @@ func (n *Node) openClients(writer uint32) {
 	n.filler.Serve(n.fabric)
 	n.onClose(func() error { n.filler.Close(); return nil })
 	n.scrubber = scrub.Start(scrub.Config{
-		Interval: n.cfg.ScrubInterval, Local: n.data, Remote: remote, Blobs: n.blobs, Root: n.root,
-		Filler: n.filler, Rows: n.rows, Logger: n.log, Journals: n.holders, Logs: n.logs, Needs: n.segmentNeeds,
+		Interval: n.cfg.ScrubInterval, Local: n.disks.data, Remote: remote, Blobs: n.blobs, Root: n.root,
+		Filler: n.filler, Rows: n.rows, Logger: n.log, Journals: n.disks.holders, Logs: n.logs, Needs: n.segmentNeeds,
 		Host: n.host, Groups: n.Groups, Clock: n.opts.Clock,
 	})
 	n.scrubber.Serve(n.fabric)
 	n.onClose(func() error { n.scrubber.Close(); return nil })
 	n.worker = worker.Start(worker.Config{
-		Fabric: n.fabric, Root: n.root, Meta: n.meta, Rows: n.rows, Data: remote, Local: n.data,
+		Fabric: n.fabric, Root: n.root, Meta: n.meta, Rows: n.rows, Data: remote, Local: n.disks.data,
 		Blobs: n.blobs, Sessions: sessions, Clock: n.opts.Clock, Logger: n.log, Killpoint: n.opts.Killpoint,
-		Space: n.space, Repackers: repackers, HoldScans: n.missingMirrorDisk, HoldAll: n.mayBeOldCopy,
+		Space: n.space, Repackers: repackers, HoldScans: n.mirror.missingMirrorDisk, HoldAll: n.mirror.mayBeOldCopy,
 	})
 	n.onClose(func() error { n.worker.Close(); return nil })
-}
-
-// nodes returns all nodes of the cluster.
-func (n *Node) nodes() (ids []placement.NodeID) {
-	for _, row := range n.root.View().Nodes() {
-		ids = append(ids, nodeID(row))
-	}
-	return ids
 }
 
 // passOver asks the owner of a blob whether it refers to it; see [meta.Client].

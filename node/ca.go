@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/durable"
@@ -21,12 +22,22 @@ import (
 // clients such as curl. The node never reads it.
 const CAFile = "ca.pem"
 
+// certificates signs with the cluster's CA, follows its rotations, and renews the node's certificate.
+type certificates struct {
+	*member
+	replicas *replicas
+	register func(context.Context) error                     // tells the root group of a new generation
+	contacts func(ctx context.Context, adrift bool) []string // addresses of other nodes
+
+	generation atomic.Uint32 // of the CA that the identity has
+}
+
 // CA returns the certificates (PEM) of the CAs that the node trusts. The first one signs.
-func (n *Node) CA() []byte {
-	if c := n.opts.Credentials; c != nil {
-		return c.CA()
+func (c *certificates) CA() []byte {
+	if creds := c.opts.Credentials; creds != nil {
+		return creds.CA()
 	}
-	return []byte(n.id.CACert)
+	return []byte(c.id.CACert)
 }
 
 func trustedBy(cluster *pb.ClusterRow) []byte {
@@ -34,11 +45,11 @@ func trustedBy(cluster *pb.ClusterRow) []byte {
 }
 
 // signer unseals the CA of a cluster's row, which any member can.
-func (n *Node) signer(cluster *pb.ClusterRow) (*pki.CA, error) {
-	if len(cluster.CaKeySealed) == 0 || cluster.CaGeneration < n.caGeneration.Load() {
+func (c *certificates) signer(cluster *pb.ClusterRow) (*pki.CA, error) {
+	if len(cluster.CaKeySealed) == 0 || cluster.CaGeneration < c.generation.Load() {
 		return nil, store.Errorf(store.KindUnavailable, "sign certificate", "this node does not have the current cluster map yet")
 	}
-	keyPEM, err := unseal(n.clusterKey(), caLabel, cluster.CaKeySealed)
+	keyPEM, err := unseal(c.clusterKey(), caLabel, cluster.CaKeySealed)
 	if err != nil {
 		return nil, err
 	}
@@ -47,60 +58,56 @@ func (n *Node) signer(cluster *pb.ClusterRow) (*pki.CA, error) {
 
 // SignServer returns a certificate of the cluster's CA for a listener with the given host names and
 // addresses.
-func (n *Node) SignServer(hosts []string) (*tls.Certificate, error) {
-	cluster := n.root.View().Cluster()
-	ca, err := n.signer(cluster)
+func (c *certificates) SignServer(hosts []string) (*tls.Certificate, error) {
+	cluster := c.root.View().Cluster()
+	ca, err := c.signer(cluster)
 	if err != nil {
 		return nil, err
 	}
-	return ca.SignServer(hosts, cluster.CaLinks, n.opts.Clock(), n.systemTime())
+	return ca.SignServer(hosts, cluster.CaLinks, c.opts.Clock(), c.systemTime())
 }
 
 // RotateCA begins to replace the cluster's CA. The nodes finish that by themselves.
-func (n *Node) RotateCA(ctx context.Context) error {
-	if err := n.root.Sync(ctx); err != nil {
+func (c *certificates) RotateCA(ctx context.Context) error {
+	if err := c.root.Sync(ctx); err != nil {
 		return err
 	}
-	cluster := n.root.View().Cluster()
-	ca, err := n.signer(cluster)
+	cluster := c.root.View().Cluster()
+	ca, err := c.signer(cluster)
 	if err != nil {
 		return err
 	}
-	next, links, err := ca.Rotate(cluster.CaLinks, n.opts.Clock())
+	next, links, err := ca.Rotate(cluster.CaLinks, c.opts.Clock())
 	if err != nil {
 		return err
 	}
-	sealed, err := seal(n.clusterKey(), caLabel, next.KeyPEM)
+	sealed, err := seal(c.clusterKey(), caLabel, next.KeyPEM)
 	if err != nil {
 		return err
 	}
-	return n.root.RotateCA(ctx, &pb.RotateCA{Generation: cluster.CaGeneration, Cert: next.CertPEM, KeySealed: sealed, Links: links})
+	return c.root.RotateCA(ctx, &pb.RotateCA{Generation: cluster.CaGeneration, Cert: next.CertPEM, KeySealed: sealed, Links: links})
 }
 
 // followCA does this node's part of a rotation: it saves the new trust and a new certificate in one
 // write, starts to use them, and only then registers the generation. After a restart the view
 // replays old rows, which the saved generation keeps out.
-func (n *Node) followCA(ctx context.Context) error {
-	cluster := n.root.View().Cluster()
-	if cluster.CaGeneration > n.caGeneration.Load() {
-		if err := n.adoptCA(cluster); err != nil {
+func (c *certificates) followCA(ctx context.Context) error {
+	cluster := c.root.View().Cluster()
+	if cluster.CaGeneration > c.generation.Load() {
+		if err := c.adoptCA(cluster); err != nil {
 			return err
 		}
 	}
-	if !n.isRegistered() {
+	if !c.isRegistered() {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, registerTimeout)
 	defer cancel()
-	if n.root.View().Node(n.id.Node).GetCaGeneration() < n.caGeneration.Load() {
-		if err := n.paths.lock(ctx); err != nil {
-			return err
-		}
-		defer n.paths.unlock()
-		return n.registerDisks(ctx)
+	if c.root.View().Node(c.id.Node).GetCaGeneration() < c.generation.Load() {
+		return c.register(ctx)
 	}
-	if g := n.rootServer.Raft(); g != nil && g.IsLeader() {
-		return cmp.Or(n.root.RetireCA(ctx), n.renewCA(ctx, cluster))
+	if c.replicas.leadsRoot() {
+		return cmp.Or(c.root.RetireCA(ctx), c.renewCA(ctx, cluster))
 	}
 	return nil
 }
@@ -110,77 +117,51 @@ const plausibleYear = 2025
 
 // renewCA replaces a CA that is outside its dates by both the cluster time and the system clock, as
 // one is that was made under a wrong clock. Nodes ignore those dates, but clients such as curl do not.
-func (n *Node) renewCA(ctx context.Context, cluster *pb.ClusterRow) error {
+func (c *certificates) renewCA(ctx context.Context, cluster *pb.ClusterRow) error {
 	start, end, err := pki.Dates(cluster.CaCert)
-	if err != nil || len(cluster.FormerCaCert) > 0 || n.ClusterVersion() < version.V3 {
+	if err != nil || len(cluster.FormerCaCert) > 0 || c.ClusterVersion() < version.V3 {
 		return err
 	}
-	for _, now := range []time.Time{n.opts.Clock(), n.systemTime()} {
+	for _, now := range []time.Time{c.opts.Clock(), c.systemTime()} {
 		if now.Year() < plausibleYear || now.After(start) && now.Before(end) {
 			return nil
 		}
 	}
-	n.log.Warn("the cluster's CA is not valid now, and is rotated", "valid_from", start, "valid_until", end)
-	return n.RotateCA(ctx)
+	c.log.Warn("the cluster's CA is not valid now, and is rotated", "valid_from", start, "valid_until", end)
+	return c.RotateCA(ctx)
 }
 
-func (n *Node) adoptCA(cluster *pb.ClusterRow) error {
-	ca, err := n.signer(cluster)
+func (c *certificates) adoptCA(cluster *pb.ClusterRow) error {
+	ca, err := c.signer(cluster)
 	if err != nil {
 		return err
 	}
-	next := Identity{Node: n.id.Node}
-	if err := next.certify(ca, n.opts.Clock()); err != nil {
+	next := Identity{Node: c.id.Node}
+	if err := next.certify(ca, c.opts.Clock()); err != nil {
 		return err
 	}
 	next.CACert, next.Cert = string(trustedBy(cluster)), next.Cert+string(cluster.CaLinks)
-	err = n.amend(func(id *Identity) {
+	err = c.stored.amend(func(id *Identity) {
 		id.CAGeneration, id.CACert, id.CAKey, id.Cert, id.Key = cluster.CaGeneration, next.CACert, "", next.Cert, next.Key
 	})
 	if err == nil {
-		err = n.opts.Credentials.Set([]byte(next.CACert), []byte(next.Cert), []byte(next.Key))
+		err = c.opts.Credentials.Set([]byte(next.CACert), []byte(next.Cert), []byte(next.Key))
 	}
 	if err != nil {
 		return err
 	}
-	n.caGeneration.Store(cluster.CaGeneration)
-	n.publishCA()
-	n.log.Info("the cluster's CA has changed", "generation", cluster.CaGeneration, "former_trusted", len(cluster.FormerCaCert) > 0)
+	c.generation.Store(cluster.CaGeneration)
+	c.publishCA()
+	c.log.Info("the cluster's CA has changed", "generation", cluster.CaGeneration, "former_trusted", len(cluster.FormerCaCert) > 0)
 	return nil
 }
 
-func (n *Node) publishCA() {
-	path := filepath.Join(n.cfg.Dir, CAFile)
-	if have, _ := os.ReadFile(path); bytes.Equal(have, n.CA()) {
+func (c *certificates) publishCA() {
+	path := filepath.Join(c.cfg.Dir, CAFile)
+	if have, _ := os.ReadFile(path); bytes.Equal(have, c.CA()) {
 		return
 	}
-	if err := durable.WriteFile(path, n.CA(), 0o644); err != nil {
-		n.log.Warn("cannot write the CA's certificate", "err", err)
-	}
-}
-
-// AddToReport has f complete each of the node's reports with what only its services know.
-// Call it from one goroutine. Each function runs after those that were added before.
-func (n *Node) AddToReport(f func(*pb.ReportReply)) {
-	all := f
-	if earlier := n.servicesReport.Load(); earlier != nil {
-		all = func(r *pb.ReportReply) {
-			(*earlier)(r)
-			f(r)
-		}
-	}
-	n.servicesReport.Store(&all)
-}
-
-func (n *Node) completeReport(r *pb.ReportReply) {
-	r.CertificateStart, r.CertificateExpiry = map[string]int64{}, map[string]int64{}
-	if start, end, err := pki.Dates(n.CA()); err == nil {
-		r.CertificateStart["ca"], r.CertificateExpiry["ca"] = start.Unix(), end.Unix()
-	}
-	if c := n.opts.Credentials; c != nil {
-		r.CertificateStart["node"], r.CertificateExpiry["node"] = c.NotBefore().Unix(), c.NotAfter().Unix()
-	}
-	if f := n.servicesReport.Load(); f != nil {
-		(*f)(r)
+	if err := durable.WriteFile(path, c.CA(), 0o644); err != nil {
+		c.log.Warn("cannot write the CA's certificate", "err", err)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/node/rpc"
+	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -23,7 +24,7 @@ func TestCAIsRotatedWhileANodeIsDown(t *testing.T) {
 	require.NoError(t, err)
 	generation := func(want uint32, nodes ...*Node) {
 		for _, n := range nodes {
-			require.Eventually(t, func() bool { return n.caGeneration.Load() == want }, time.Minute, 20*time.Millisecond, n.Name())
+			require.Eventually(t, func() bool { return n.certificates.generation.Load() == want }, time.Minute, 20*time.Millisecond, n.Name())
 		}
 	}
 	c.stops[2]()
@@ -57,4 +58,16 @@ func callAs(ctx context.Context, id *Identity, to *Node) error {
 	reply, err := fabric.CallOpen(ctx, to.cfg.Listen, config, rpc.IdentityPresence.Number, &fabric.Message{})
 	reply.Release()
 	return err
+}
+
+func TestFormerCASignsNothing(t *testing.T) {
+	c := &certificates{member: founder(t)}
+	sealed, err := seal(c.clusterKey(), caLabel, []byte(c.id.CAKey))
+	require.NoError(t, err)
+	cluster := &pb.ClusterRow{CaCert: c.CA(), CaKeySealed: sealed}
+	_, err = c.sign(cluster, 2, newPublicKey(t))
+	require.NoError(t, err)
+	c.generation.Store(1)
+	_, err = c.sign(cluster, 2, newPublicKey(t))
+	require.Equal(t, store.KindUnavailable, store.KindOf(err))
 }

@@ -135,7 +135,7 @@ func TestCloneOfARunningNodeIsRejected(t *testing.T) {
 		require.True(t, c.audit.has("StartNode"))
 		require.NoError(t, c.nodes[last].Root().Sync(t.Context()))
 		require.Equal(t, c.cfgs[last].Advertise, c.nodes[last].Root().View().NodeNamed(names[last]).Addr)
-		require.False(t, c.nodes[last].excluded())
+		require.False(t, c.nodes[last].guard.excluded())
 	}
 }
 
@@ -173,7 +173,7 @@ func TestNodeMovesToAnotherAddress(t *testing.T) {
 func TestUnmountedMetadataIsNotReplaced(t *testing.T) {
 	c := startProcesses(t, "a1")
 	c.stops[0]()
-	require.NoError(t, c.nodes[0].amend(func(id *Identity) { id.MetaMounted = true }))
+	require.NoError(t, c.nodes[0].stored.amend(func(id *Identity) { id.MetaMounted = true }))
 	require.NoError(t, os.RemoveAll(metaDir(c.cfgs[0])))
 	_, err := Open(c.cfgs[0], Options{Fabric: fabric.NewNetwork().Join(1), Logger: slog.New(slog.DiscardHandler)})
 	require.ErrorContains(t, err, "no longer mounted")

@@ -43,7 +43,7 @@ func (n *Node) AddConfiguredDisks(ctx context.Context, disks []config.Disk) (add
 		if slices.ContainsFunc(n.Disks(), d.SamePath) {
 			continue
 		}
-		if _, failed := n.addDisk(ctx, d, false); failed != nil {
+		if _, failed := n.disks.addDisk(ctx, d, false); failed != nil {
 			err = errors.Join(err, failed)
 		} else {
 			added = append(added, d.Path)
@@ -53,14 +53,16 @@ func (n *Node) AddConfiguredDisks(ctx context.Context, disks []config.Disk) (add
 }
 
 // Disks returns the configured disks and those that were added since the start.
-func (n *Node) Disks() []config.Disk {
-	if all := n.withAdded.Load(); all != nil {
+func (n *Node) Disks() []config.Disk { return n.disks.configured() }
+
+func (s *diskSet) configured() []config.Disk {
+	if all := s.withAdded.Load(); all != nil {
 		return *all
 	}
-	return n.cfg.Disks
+	return s.cfg.Disks
 }
 
-func (n *Node) serveAddDisk(ctx context.Context, _ fabric.Peer, r *pb.AddDiskRequest) (*pb.ReplaceDiskReply, error) {
+func (s *diskSet) serveAddDisk(ctx context.Context, _ fabric.Peer, r *pb.AddDiskRequest) (*pb.ReplaceDiskReply, error) {
 	d := config.Disk{Path: filepath.Clean(r.Path), Bytes: r.Bytes, Class: r.Class}
 	err := d.Validate()
 	if err == nil && !filepath.IsAbs(d.Path) {
@@ -69,7 +71,7 @@ func (n *Node) serveAddDisk(ctx context.Context, _ fabric.Peer, r *pb.AddDiskReq
 	if err != nil {
 		return nil, store.Errorf(store.KindInvalid, "add disk", "%w", err)
 	}
-	id, err := n.addDisk(ctx, d, true)
+	id, err := s.addDisk(ctx, d, true)
 	if err != nil {
 		return nil, err
 	}
@@ -78,72 +80,72 @@ func (n *Node) serveAddDisk(ctx context.Context, _ fabric.Peer, r *pb.AddDiskReq
 
 // addDisk formats a path, remembers it, opens it and registers it, in this order. After a crash
 // before the second step the call can be repeated; after it, the next start does the rest.
-func (n *Node) addDisk(ctx context.Context, d config.Disk, remember bool) (placement.DiskID, error) {
-	if !n.isRegistered() {
-		return 0, &store.Error{Op: "add disk", Kind: store.KindUnavailable, Resource: n.id.Name, Hint: "the node is still starting; see `cairn status`"}
+func (s *diskSet) addDisk(ctx context.Context, d config.Disk, remember bool) (placement.DiskID, error) {
+	if !s.isRegistered() {
+		return 0, &store.Error{Op: "add disk", Kind: store.KindUnavailable, Resource: s.id.Name, Hint: "the node is still starting; see `cairn status`"}
 	}
-	if err := n.paths.lock(ctx); err != nil {
+	if err := s.paths.lock(ctx); err != nil {
 		return 0, err
 	}
-	defer n.paths.unlock()
+	defer s.paths.unlock()
 	p := &diskPath{Disk: d}
-	if err := n.prepareNewDisk(ctx, p); err != nil {
+	if err := s.prepareNewDisk(ctx, p); err != nil {
 		return 0, err
 	}
-	if err := n.addPath(p, remember); err != nil {
+	if err := s.addPath(p, remember); err != nil {
 		return 0, err
 	}
-	if err := n.attach(p); err != nil {
+	if err := s.attach(p); err != nil {
 		return 0, err
 	}
-	n.paths.remember()
-	if err := n.registerDisks(ctx); err != nil {
+	s.paths.remember()
+	if err := s.registerDisks(ctx); err != nil {
 		return 0, err
 	}
 	return p.open.Identity().Disk, nil
 }
 
 // addPath makes a path one of the node's. The caller holds the turn.
-func (n *Node) addPath(p *diskPath, remember bool) error {
-	if err := n.adoptRestores(p.Disk); err != nil {
+func (s *diskSet) addPath(p *diskPath, remember bool) error {
+	if err := s.stored.adoptRestores(p.Disk); err != nil {
 		return err
 	}
 	if remember {
-		err := n.amend(func(id *Identity) { id.AddedDisks = append(slices.DeleteFunc(id.AddedDisks, p.SamePath), p.Disk) })
+		err := s.stored.amend(func(id *Identity) { id.AddedDisks = append(slices.DeleteFunc(id.AddedDisks, p.SamePath), p.Disk) })
 		if err != nil {
 			return fmt.Errorf("record the new disk: %w", err)
 		}
 	}
-	n.paths.all = append(n.paths.all, p)
-	n.withAdded.Store(new(append(slices.Clone(n.Disks()), p.Disk)))
+	s.paths.all = append(s.paths.all, p)
+	s.withAdded.Store(new(append(slices.Clone(s.configured()), p.Disk)))
 	return nil
 }
 
 // prepareNewDisk checks a new path, and formats it if it is empty.
-func (n *Node) prepareNewDisk(ctx context.Context, p *diskPath) error {
+func (s *diskSet) prepareNewDisk(ctx context.Context, p *diskPath) error {
 	const op = "add disk"
-	for _, other := range n.Disks() {
+	for _, other := range s.configured() {
 		if other.SamePath(p.Disk) {
 			return &store.Error{Op: op, Kind: store.KindExists, Resource: p.Path, Hint: "it is a disk of this node; if that disk is missing, use `cairn disk replace`"}
 		}
-		if within(other.Path, p.Path) || within(metaDir(n.cfg), p.Path) {
+		if within(other.Path, p.Path) || within(metaDir(s.cfg), p.Path) {
 			return conflict(op, fmt.Errorf("%s is inside the node's data or metadata", p.Path), "mount the new disk at a directory of its own")
 		}
 	}
-	err := n.identify(p)
+	err := s.identify(p)
 	switch {
 	case p.empty:
-		if err := n.checkEmpty(op, p); err != nil {
+		if err := s.checkEmpty(op, p); err != nil {
 			return err
 		}
-		if err := n.format(p); err != nil {
+		if err := s.format(p); err != nil {
 			return &store.Error{Op: op, Kind: store.KindInvalid, Resource: p.Path, Err: err, Hint: "the node's user must own the directory, and its systemd unit must allow writing there"}
 		}
 		return nil
-	case err == nil && n.paths.openAt(p.found.UUID[:]) != nil:
+	case err == nil && s.paths.openAt(p.found.UUID[:]) != nil:
 		err = errors.New("it holds a disk that is open at another path, or a copy of it")
 	case err == nil:
-		err = n.checkFound(ctx, p)
+		err = s.checkFound(ctx, p)
 	}
 	if err != nil {
 		return conflict(op, fmt.Errorf("%s: %w", p.Path, err), "use another directory, and leave this one as it is")

@@ -36,10 +36,10 @@ var (
 )
 
 // markDisksGivenUp records the given-up nodes on all open disks.
-func (n *Node) markDisksGivenUp() {
+func (s *diskSet) markDisksGivenUp() {
 	var marks sync.WaitGroup
-	for _, d := range n.data.Disks() {
-		marks.Go(func() { n.markGivenUp(d.FS()) })
+	for _, d := range s.data.Disks() {
+		marks.Go(func() { s.markGivenUp(d.FS()) })
 	}
 	done := make(chan struct{})
 	go func() {
@@ -52,19 +52,19 @@ func (n *Node) markDisksGivenUp() {
 	}
 }
 
-func (n *Node) markGivenUp(dir diskfs.FS) {
-	nodes := n.fence.givenUp.nodes()
+func (s *diskSet) markGivenUp(dir diskfs.FS) {
+	nodes := s.fence.givenUp.nodes()
 	if len(nodes) == 0 {
 		return
 	}
-	era, err := n.recordedEra()
+	era, err := s.stored.recordedEra()
 	for _, id := range nodes {
 		if err == nil {
 			err = createMark(dir, fmt.Sprintf(gaveUpMark, id, era))
 		}
 	}
 	if err != nil {
-		n.log.Warn("cannot record the given-up nodes on a disk", "err", err)
+		s.log.Warn("cannot record the given-up nodes on a disk", "err", err)
 	}
 }
 
@@ -86,38 +86,38 @@ func createMark(dir diskfs.FS, name string) error {
 }
 
 // checkDiskHistory returns nil if the journal in a disk's directory may be opened. It needs no map.
-func (n *Node) checkDiskHistory(dir diskfs.FS) error {
-	return n.matchMarks(dir, 0, func(id placement.NodeID) bool { return n.fence.blocks(id) || n.fence.givenUp.has(id) })
+func (s *diskSet) checkDiskHistory(dir diskfs.FS) error {
+	return s.matchMarks(dir, 0, func(id placement.NodeID) bool { return s.fence.blocks(id) || s.fence.givenUp.has(id) })
 }
 
 // openWaitingJournals opens the journals that waited for the cluster map. The caller holds the turn.
-func (n *Node) openWaitingJournals(ctx context.Context) {
-	for _, p := range n.paths.all {
+func (s *diskSet) openWaitingJournals(ctx context.Context) {
+	for _, p := range s.paths.all {
 		if p.open == nil || !p.journalWaits {
 			continue
 		}
-		err := n.settleDiskHistory(ctx, p.open.FS())
+		err := s.settleDiskHistory(ctx, p.open.FS())
 		if err == nil {
-			err = n.holders.Add(p.open)
+			err = s.holders.Add(p.open)
 		}
 		p.journalWaits = errors.Is(err, errHistoryUnknown) || diskfs.Transient(err)
 		if err != nil && !p.journalWaits {
-			n.log.Error("cannot open a disk's journal; the disk runs without one", "disk", p.Path, "err", err)
+			s.log.Error("cannot open a disk's journal; the disk runs without one", "disk", p.Path, "err", err)
 		}
 	}
 }
 
 // settleDiskHistory decides by the current map about a journal that got errHistoryUnknown. That
 // error remains while the map cannot be read.
-func (n *Node) settleDiskHistory(ctx context.Context, dir diskfs.FS) error {
+func (s *diskSet) settleDiskHistory(ctx context.Context, dir diskfs.FS) error {
 	ctx, cancel := context.WithTimeout(ctx, registerTimeout)
 	defer cancel()
-	if n.root.Sync(ctx) != nil {
+	if s.root.Sync(ctx) != nil {
 		return errHistoryUnknown
 	}
-	era := store.Era(n.root.View().Cluster().Era)
-	err := n.matchMarks(dir, era, func(id placement.NodeID) bool {
-		return n.root.View().Node(id).GetRemoved() || n.fence.givenUp.has(id)
+	era := store.Era(s.root.View().Cluster().Era)
+	err := s.matchMarks(dir, era, func(id placement.NodeID) bool {
+		return s.root.View().Node(id).GetRemoved() || s.fence.givenUp.has(id)
 	})
 	if errors.Is(err, errHistoryUnknown) {
 		return errors.Join(errForeignJournal, createMark(dir, foreignMark))
@@ -127,7 +127,7 @@ func (n *Node) settleDiskHistory(ctx context.Context, dir diskfs.FS) error {
 
 // matchMarks removes the marks from before generation current, and fails unless the nodes of all
 // others are gone. It then adds this node's marks.
-func (n *Node) matchMarks(dir diskfs.FS, current store.Era, gone func(placement.NodeID) bool) error {
+func (s *diskSet) matchMarks(dir diskfs.FS, current store.Era, gone func(placement.NodeID) bool) error {
 	names, err := dir.List()
 	if err != nil {
 		return err
@@ -148,6 +148,6 @@ func (n *Node) matchMarks(dir diskfs.FS, current store.Era, gone func(placement.
 			return err
 		}
 	}
-	n.markGivenUp(dir)
+	s.markGivenUp(dir)
 	return nil
 }

@@ -26,9 +26,9 @@ type opening struct {
 }
 
 // openDisk returns the finished opening of the disk at a path. It waits only for one that it begins.
-func (n *Node) openDisk(p *diskPath, ignoreMark bool) (*opening, error) {
+func (s *diskSet) openDisk(p *diskPath, ignoreMark bool) (*opening, error) {
 	if p.opening == nil {
-		if err := n.beginOpening(p, ignoreMark); err != nil {
+		if err := s.beginOpening(p, ignoreMark); err != nil {
 			return nil, err
 		}
 		select {
@@ -44,33 +44,33 @@ func (n *Node) openDisk(p *diskPath, ignoreMark bool) (*opening, error) {
 	return o, o.err
 }
 
-func (n *Node) beginOpening(p *diskPath, ignoreMark bool) error {
+func (s *diskSet) beginOpening(p *diskPath, ignoreMark bool) error {
 	uuid, configured := p.found.UUID, p.Disk
-	if err := n.checkResponds(p); err != nil {
+	if err := s.checkResponds(p); err != nil {
 		return err
 	}
-	if err := n.admitDisk(p.Path, uuid); err != nil {
+	if err := s.admit(p.Path, uuid); err != nil {
 		return err
 	}
-	marked, err := n.hasFailed(uuid)
+	marked, err := s.stored.hasFailed(uuid)
 	if err != nil {
 		return err
 	}
 	o := &opening{done: make(chan struct{}), marked: marked}
 	p.opening = o
-	n.paths.tables.Ref()
+	s.paths.tables.Ref()
 	open := func() {
 		defer close(o.done)
-		defer n.paths.tables.Unref()
-		o.disk, o.err = n.opts.Volume(configured.Path).Open(disk.Options{
-			Capacity: configured.Bytes, VerifyOneIn: verifyOneIn, Tables: n.paths.tables, IgnoreMark: ignoreMark, Killpoint: n.opts.Killpoint,
-			Marked: marked, OnMark: func() { n.recordFailure(uuid, configured.Path) },
+		defer s.paths.tables.Unref()
+		o.disk, o.err = s.opts.Volume(configured.Path).Open(disk.Options{
+			Capacity: configured.Bytes, VerifyOneIn: verifyOneIn, Tables: s.paths.tables, IgnoreMark: ignoreMark, Killpoint: s.opts.Killpoint,
+			Marked: marked, OnMark: func() { s.recordFailure(uuid, configured.Path) },
 		})
 		if o.err == nil && diskClass(configured.Class) != placement.DiskArchive { // that takes no journal
-			o.journalErr = n.openJournal(o.disk)
+			o.journalErr = s.openJournal(o.disk)
 		}
 	}
-	if n.opts.Credentials == nil { // the disks are simulated
+	if s.opts.Credentials == nil { // the disks are simulated
 		open()
 	} else {
 		go open()
@@ -78,15 +78,15 @@ func (n *Node) beginOpening(p *diskPath, ignoreMark bool) error {
 	return nil
 }
 
-func (n *Node) openJournal(d *disk.Disk) error {
-	if err := n.checkDiskHistory(d.FS()); err != nil {
+func (s *diskSet) openJournal(d *disk.Disk) error {
+	if err := s.checkDiskHistory(d.FS()); err != nil {
 		return err
 	}
-	return n.holders.Add(d)
+	return s.holders.Add(d)
 }
 
 // dropOpening closes a disk that is no longer wanted, as soon as it has opened.
-func (n *Node) dropOpening(p *diskPath) {
+func (s *diskSet) dropOpening(p *diskPath) {
 	o := p.opening
 	if o == nil {
 		return
@@ -95,20 +95,20 @@ func (n *Node) dropOpening(p *diskPath) {
 	go func() {
 		<-o.done
 		if o.err == nil {
-			_ = errors.Join(n.holders.Remove(o.disk), o.disk.Abandon()) // its next opening recovers
+			_ = errors.Join(s.holders.Remove(o.disk), o.disk.Abandon()) // its next opening recovers
 		}
 	}()
 }
 
-func (n *Node) dropOpenings() error {
+func (s *diskSet) dropOpenings() error {
 	select {
-	case n.paths.turn <- struct{}{}:
-		defer n.paths.unlock()
+	case s.paths.turn <- struct{}{}:
+		defer s.paths.unlock()
 	default: // a command is still running; the end of the process closes the disks
 		return nil
 	}
-	for _, p := range n.paths.all {
-		n.dropOpening(p)
+	for _, p := range s.paths.all {
+		s.dropOpening(p)
 	}
 	return nil
 }

@@ -117,32 +117,25 @@ func (ps *diskPaths) remember() {
 	}
 }
 
-// row returns the node's row as it should be. The caller holds the turn.
-func (n *Node) row() *pb.NodeRow {
-	row := nodeRow(n.cfg, n.id.Incarnation)
-	row.Paths, row.CaGeneration = n.paths.rows(), n.caGeneration.Load()
-	return row
-}
-
 var errEmpty = errors.New("the directory is empty or does not exist")
 
 // identify reads which disk is at a path. It writes nothing. A disk of another cluster is an
 // error.
-func (n *Node) identify(p *diskPath) error {
-	id, err := n.identifyVolume(p.Path)
+func (s *diskSet) identify(p *diskPath) error {
+	id, err := s.identifyVolume(p.Path)
 	if errors.Is(err, errNoResponse) {
 		p.empty = false
 		return err
 	}
 	if id != p.found {
 		p.openErr = nil
-		n.dropOpening(p)
+		s.dropOpening(p)
 	}
 	p.found, p.empty = id, store.Is(err, store.KindNotFound)
 	switch {
 	case p.empty:
 		return errEmpty
-	case err == nil && id.Cluster != [16]byte{} && !bytes.Equal(id.Cluster[:], n.id.Cluster):
+	case err == nil && id.Cluster != [16]byte{} && !bytes.Equal(id.Cluster[:], s.id.Cluster):
 		return fmt.Errorf("it holds a disk of another cluster, %x", id.Cluster)
 	}
 	return err
@@ -150,61 +143,61 @@ func (n *Node) identify(p *diskPath) error {
 
 // copiedElsewhere reports whether another path has a disk with the same identity. Then the
 // root group's row has to say which of them is the original.
-func (n *Node) copiedElsewhere(p *diskPath) bool {
-	return slices.ContainsFunc(n.paths.all, func(other *diskPath) bool {
+func (s *diskSet) copiedElsewhere(p *diskPath) bool {
+	return slices.ContainsFunc(s.paths.all, func(other *diskPath) bool {
 		if other == p {
 			return false
 		}
-		id, err := n.identifyVolume(other.Path)
+		id, err := s.identifyVolume(other.Path)
 		return err == nil && id.UUID == p.found.UUID
 	})
 }
 
 // leaveOut records why a path has no open disk, and reports whether that is news.
-func (n *Node) leaveOut(p *diskPath, why error) bool {
+func (s *diskSet) leaveOut(p *diskPath, why error) bool {
 	p.blocked = diskfs.Transient(why) && !errors.Is(why, syscall.EROFS) // that is of one filesystem, not of the host
 	if p.problem == why.Error() {
 		return false
 	}
 	p.problem = why.Error()
-	n.log.Error("a configured disk was not opened", "disk", p.Path, "err", why)
+	s.log.Error("a configured disk was not opened", "disk", p.Path, "err", why)
 	return true
 }
 
-// settleDisks compares the paths with the node's row, formats those that never had a disk, and
+// settle compares the paths with the node's row, formats those that never had a disk, and
 // registers the node. The view must be current.
-func (n *Node) settleDisks(ctx context.Context) error {
-	if err := n.paths.lock(ctx); err != nil {
+func (s *diskSet) settle(ctx context.Context) error {
+	if err := s.paths.lock(ctx); err != nil {
 		return err
 	}
-	defer n.paths.unlock()
-	for _, known := range n.root.View().Node(n.id.Node).GetPaths() {
-		for _, p := range n.paths.all {
+	defer s.paths.unlock()
+	for _, known := range s.root.View().Node(s.id.Node).GetPaths() {
+		for _, p := range s.paths.all {
 			if p.Path == known.Path {
 				p.expected, p.uuid = known.Expected, known.Uuid
 			}
 		}
 	}
-	for _, p := range n.paths.all {
+	for _, p := range s.paths.all {
 		if p.open == nil {
 			continue
 		}
-		if err := n.checkFound(ctx, p); err != nil {
-			n.detach(p)
-			n.rejectDisk(ctx, p, err)
+		if err := s.checkFound(ctx, p); err != nil {
+			s.detach(p)
+			s.rejectDisk(ctx, p, err)
 		}
 	}
-	n.attachFound(ctx)
-	n.formatNew()
-	n.paths.remember()
-	return n.registerDisks(ctx)
+	s.attachFound(ctx)
+	s.formatNew()
+	s.paths.remember()
+	return s.registerDisks(ctx)
 }
 
 // formatNew formats the empty paths that never had a disk. While the node lacks a disk whose
 // path is not known, as after an upgrade or a change of paths, each of them may be its place.
-func (n *Node) formatNew() {
-	lacking := n.unplacedDisks()
-	unknown := slices.DeleteFunc(slices.Clone(n.paths.all), func(p *diskPath) bool { return p.open != nil || p.expected })
+func (s *diskSet) formatNew() {
+	lacking := s.unplacedDisks()
+	unknown := slices.DeleteFunc(slices.Clone(s.paths.all), func(p *diskPath) bool { return p.open != nil || p.expected })
 	for _, p := range unknown {
 		if len(lacking) == 1 && len(unknown) == 1 {
 			p.uuid = lacking[0].Uuid
@@ -215,27 +208,27 @@ func (n *Node) formatNew() {
 		}
 		err := errEmpty
 		if !p.expected {
-			if err = n.format(p); err == nil {
-				err = n.attach(p)
+			if err = s.format(p); err == nil {
+				err = s.attach(p)
 			}
 		}
 		if err != nil {
-			n.leaveOut(p, err)
+			s.leaveOut(p, err)
 		}
 	}
 }
 
 // unplacedDisks returns the node's disks that may hold data, are not open, and belong at none
 // of the paths.
-func (n *Node) unplacedDisks() (rows []*pb.DiskRow) {
-	view := n.root.View()
+func (s *diskSet) unplacedDisks() (rows []*pb.DiskRow) {
+	view := s.root.View()
 	for _, d := range view.Disks() {
 		id := placement.DiskID(d.Id)
-		if d.Node != uint32(n.id.Node) || n.paths.openAt(d.Uuid) != nil ||
-			slices.ContainsFunc(n.paths.all, func(p *diskPath) bool { return p.open == nil && bytes.Equal(p.uuid, d.Uuid) }) {
+		if d.Node != uint32(s.id.Node) || s.paths.openAt(d.Uuid) != nil ||
+			slices.ContainsFunc(s.paths.all, func(p *diskPath) bool { return p.open == nil && bytes.Equal(p.uuid, d.Uuid) }) {
 			continue
 		}
-		finished := placement.AdminState(d.Admin) == placement.DiskRetired || root.Leaves(view.Plan(), n.id.Node, id)
+		finished := placement.AdminState(d.Admin) == placement.DiskRetired || root.Leaves(view.Plan(), s.id.Node, id)
 		if !finished || slices.ContainsFunc(view.PGs(), func(pg *placement.PG) bool { return pg.Has(id) }) {
 			rows = append(rows, d)
 		}
@@ -244,16 +237,16 @@ func (n *Node) unplacedDisks() (rows []*pb.DiskRow) {
 }
 
 // attachFound opens the disks that have appeared at paths, and reports whether there were any.
-func (n *Node) attachFound(ctx context.Context) (attached bool) {
+func (s *diskSet) attachFound(ctx context.Context) (attached bool) {
 	var found []*diskPath
-	for _, p := range n.paths.all {
+	for _, p := range s.paths.all {
 		if p.open != nil {
 			continue
 		}
-		switch err := n.identify(p); {
+		switch err := s.identify(p); {
 		case p.empty && !p.expected && p.problem == "": // left to formatNew
 		case err != nil:
-			n.leaveOut(p, err)
+			s.leaveOut(p, err)
 		case bytes.Equal(p.uuid, p.found.UUID[:]):
 			found = slices.Insert(found, 0, p) // before a copy of it
 		default:
@@ -261,16 +254,16 @@ func (n *Node) attachFound(ctx context.Context) (attached bool) {
 		}
 	}
 	for _, p := range found {
-		if other := n.paths.openAt(p.found.UUID[:]); other != nil {
-			n.leaveOut(p, fmt.Errorf("it holds the same disk as %s, or a copy of it", other.Path))
-		} else if err := n.checkFound(ctx, p); err != nil {
-			n.rejectDisk(ctx, p, err)
+		if other := s.paths.openAt(p.found.UUID[:]); other != nil {
+			s.leaveOut(p, fmt.Errorf("it holds the same disk as %s, or a copy of it", other.Path))
+		} else if err := s.checkFound(ctx, p); err != nil {
+			s.rejectDisk(ctx, p, err)
 		} else if p.openErr != nil && time.Now().Before(p.retryAt) {
 			continue
-		} else if err := n.attach(p); err != nil {
-			n.leaveOut(p, err)
+		} else if err := s.attach(p); err != nil {
+			s.leaveOut(p, err)
 		} else {
-			n.log.Info("a disk is open", "disk", p.Path)
+			s.log.Info("a disk is open", "disk", p.Path)
 			attached = true
 		}
 	}
@@ -280,21 +273,21 @@ func (n *Node) attachFound(ctx context.Context) (attached bool) {
 // checkFound rejects a disk of another node, unless it was moved here on purpose: to a path
 // where no other disk belongs, from a node that does not use it. It also rejects an archive disk
 // at the path of an ordinary one, and the reverse.
-func (n *Node) checkFound(ctx context.Context, p *diskPath) error {
-	row := n.diskByUUID(p.found.UUID[:])
+func (s *diskSet) checkFound(ctx context.Context, p *diskPath) error {
+	row := s.diskByUUID(p.found.UUID[:])
 	if archive := placement.DiskArchive; row != nil && (placement.DiskClass(row.Class) == archive) != (diskClass(p.Class) == archive) {
 		return fmt.Errorf("it holds disk %d, whose class is %v and cannot become %s", row.Id, placement.DiskClass(row.Class), p.Class)
 	}
-	if row == nil || row.Node == uint32(n.id.Node) {
+	if row == nil || row.Node == uint32(s.id.Node) {
 		return nil
 	}
 	if p.expected && !bytes.Equal(p.uuid, row.Uuid) {
-		return fmt.Errorf("it holds disk %d of node %s in place of its own", row.Id, n.root.View().Node(placement.NodeID(row.Node)).GetName())
+		return fmt.Errorf("it holds disk %d of node %s in place of its own", row.Id, s.root.View().Node(placement.NodeID(row.Node)).GetName())
 	}
-	return n.checkDiskFree(ctx, row)
+	return s.checkDiskFree(ctx, row)
 }
 
-func (n *Node) diskByUUID(uuid []byte) *pb.DiskRow { return diskByUUID(n.root.View(), uuid) }
+func (m *member) diskByUUID(uuid []byte) *pb.DiskRow { return diskByUUID(m.root.View(), uuid) }
 
 func diskByUUID(view *root.View, uuid []byte) *pb.DiskRow {
 	for _, d := range view.Disks() {
@@ -305,59 +298,59 @@ func diskByUUID(view *root.View, uuid []byte) *pb.DiskRow {
 	return nil
 }
 
-func (n *Node) rejectDisk(ctx context.Context, p *diskPath, why error) {
-	n.dropOpening(p)
-	if n.leaveOut(p, why) {
-		n.reject(ctx, Rejection{Action: "AttachDisk", Node: n.id.Name, Addr: n.cfg.Advertise, Path: p.Path, Err: conflict("attach disk", why, "")})
+func (s *diskSet) rejectDisk(ctx context.Context, p *diskPath, why error) {
+	s.dropOpening(p)
+	if s.leaveOut(p, why) {
+		s.reject(ctx, Rejection{Action: "AttachDisk", Node: s.id.Name, Addr: s.cfg.Advertise, Path: p.Path, Err: conflict("attach disk", why, "")})
 	}
 }
 
 // watchPaths closes disks that are no longer at their paths, and opens those that appear.
-func (n *Node) watchPaths(ctx context.Context) {
-	for retry.Sleep(ctx, pathInterval); n.paths.lock(ctx) == nil; retry.Sleep(ctx, pathInterval) {
-		err := n.checkPaths(ctx)
-		n.paths.unlock()
+func (s *diskSet) watchPaths(ctx context.Context) {
+	for retry.Sleep(ctx, pathInterval); s.paths.lock(ctx) == nil; retry.Sleep(ctx, pathInterval) {
+		err := s.checkPaths(ctx)
+		s.paths.unlock()
 		if ctx.Err() != nil {
 			return
 		}
 		if err != nil {
-			n.log.Warn("a change of disks is not registered yet", "err", err)
+			s.log.Warn("a change of disks is not registered yet", "err", err)
 		}
 	}
 }
 
 // noteBlocked publishes the disks that the host keeps closed. The caller holds the turn.
-func (n *Node) noteBlocked() {
+func (s *diskSet) noteBlocked() {
 	var disks []uint32
-	for _, p := range n.paths.all {
+	for _, p := range s.paths.all {
 		if p.open != nil || !p.blocked {
 			continue
 		}
-		if row := n.diskByUUID(p.uuid); row != nil {
+		if row := s.diskByUUID(p.uuid); row != nil {
 			disks = append(disks, row.Id)
 		}
 	}
-	n.paths.blocked.Store(&disks)
+	s.paths.blocked.Store(&disks)
 }
 
-func (n *Node) checkPaths(ctx context.Context) error {
-	changed := n.resumeSuspended() || n.paths.unregistered
-	for _, p := range n.paths.all {
+func (s *diskSet) checkPaths(ctx context.Context) error {
+	changed := s.resumeSuspended() || s.paths.unregistered
+	for _, p := range s.paths.all {
 		if p.open != nil && diskfs.Displaced(p.open.FS()) {
-			n.log.Error("a disk was unmounted or removed", "disk", p.Path)
-			n.detach(p)
+			s.log.Error("a disk was unmounted or removed", "disk", p.Path)
+			s.detach(p)
 			changed = true
 		}
 	}
-	before := n.paths.rows()
-	changed = n.attachFound(ctx) || changed
-	n.paths.remember()
-	n.noteBlocked()
-	n.openWaitingJournals(ctx)
-	if !changed && slices.EqualFunc(before, n.paths.rows(), func(a, b *pb.DiskPath) bool { return proto.Equal(a, b) }) {
+	before := s.paths.rows()
+	changed = s.attachFound(ctx) || changed
+	s.paths.remember()
+	s.noteBlocked()
+	s.openWaitingJournals(ctx)
+	if !changed && slices.EqualFunc(before, s.paths.rows(), func(a, b *pb.DiskPath) bool { return proto.Equal(a, b) }) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, registerTimeout)
 	defer cancel()
-	return n.registerDisks(ctx)
+	return s.registerDisks(ctx)
 }

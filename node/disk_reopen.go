@@ -38,15 +38,15 @@ func (n *Node) ReopenDisk(ctx context.Context, at placement.NodeID, path string)
 	return placement.DiskID(reply.GetDisk()), err
 }
 
-func (n *Node) serveReopenDisk(ctx context.Context, _ fabric.Peer, r *pb.ReplaceDiskRequest) (*pb.ReplaceDiskReply, error) {
-	if !n.isRegistered() {
-		return nil, &store.Error{Op: reopenOp, Kind: store.KindUnavailable, Resource: n.id.Name, Hint: "the node is still starting; see `cairn status`"}
+func (s *diskSet) serveReopenDisk(ctx context.Context, _ fabric.Peer, r *pb.ReplaceDiskRequest) (*pb.ReplaceDiskReply, error) {
+	if !s.isRegistered() {
+		return nil, &store.Error{Op: reopenOp, Kind: store.KindUnavailable, Resource: s.id.Name, Hint: "the node is still starting; see `cairn status`"}
 	}
-	d, err := n.reopenPath(ctx, filepath.Clean(r.Path))
+	d, err := s.reopenPath(ctx, filepath.Clean(r.Path))
 	if err != nil {
 		return nil, err
 	}
-	if err := n.realignDisk(ctx, d); err != nil {
+	if err := s.realignDisk(ctx, d); err != nil {
 		return nil, err
 	}
 	began, err := d.Verify(ctx)
@@ -54,26 +54,26 @@ func (n *Node) serveReopenDisk(ctx context.Context, _ fabric.Peer, r *pb.Replace
 		return nil, err
 	}
 	id := d.Identity().Disk
-	if began && n.isReady() { // wakes the scrub, and has it compare the index with other disks
-		if err := scrub.SetSpeed(ctx, n.fabric, n.id.Node, id, true); err != nil {
+	if began && s.isReady() { // wakes the scrub, and has it compare the index with other disks
+		if err := scrub.SetSpeed(ctx, s.fabric, s.id.Node, id, true); err != nil {
 			return nil, err
 		}
 	}
-	if err := n.root.TakeBack(ctx, id); err != nil {
+	if err := s.root.TakeBack(ctx, id); err != nil {
 		return nil, err
 	}
-	n.log.Info("a disk is reopened, and its shards are being verified", "disk", r.Path)
+	s.log.Info("a disk is reopened, and its shards are being verified", "disk", r.Path)
 	return &pb.ReplaceDiskReply{Disk: uint32(id)}, nil
 }
 
 // realignDisk fits a disk to the present map. It may come from the discarded half of a split, whose
 // fences would reject every backfill.
-func (n *Node) realignDisk(ctx context.Context, d *disk.Disk) error {
-	if err := n.root.Sync(ctx); err != nil {
+func (s *diskSet) realignDisk(ctx context.Context, d *disk.Disk) error {
+	if err := s.root.Sync(ctx); err != nil {
 		return err
 	}
 	return d.Realign(ctx, func(id uint32) uint32 {
-		if pg := n.root.View().PG(placement.PGID(id)); pg != nil {
+		if pg := s.root.View().PG(placement.PGID(id)); pg != nil {
 			return pg.Gen
 		}
 		return 0
@@ -81,46 +81,46 @@ func (n *Node) realignDisk(ctx context.Context, d *disk.Disk) error {
 }
 
 // reopenPath opens and registers the disk at a path, unless it is open and takes writes.
-func (n *Node) reopenPath(ctx context.Context, path string) (*disk.Disk, error) {
-	if err := n.paths.lock(ctx); err != nil {
+func (s *diskSet) reopenPath(ctx context.Context, path string) (*disk.Disk, error) {
+	if err := s.paths.lock(ctx); err != nil {
 		return nil, err
 	}
-	defer n.paths.unlock()
-	if err := n.root.Sync(ctx); err != nil {
+	defer s.paths.unlock()
+	if err := s.root.Sync(ctx); err != nil {
 		return nil, err
 	}
 	p := &diskPath{Disk: config.Disk{Path: path}}
-	configured := slices.IndexFunc(n.paths.all, func(other *diskPath) bool { return other.SamePath(p.Disk) })
+	configured := slices.IndexFunc(s.paths.all, func(other *diskPath) bool { return other.SamePath(p.Disk) })
 	if configured >= 0 {
-		p = n.paths.all[configured]
+		p = s.paths.all[configured]
 	} else if !filepath.IsAbs(path) {
 		return nil, store.Errorf(store.KindInvalid, reopenOp, "%q is not an absolute path", path)
 	}
 	if p.open != nil && (p.open.NeedsReopening() || diskfs.Displaced(p.open.FS())) {
-		n.detach(p)
+		s.detach(p)
 	}
 	if p.open == nil {
-		if err := n.checkReopen(ctx, p, configured < 0); err != nil {
+		if err := s.checkReopen(ctx, p, configured < 0); err != nil {
 			return nil, err
 		}
 		if configured < 0 {
-			if err := n.addPath(p, true); err != nil {
+			if err := s.addPath(p, true); err != nil {
 				return nil, err
 			}
 		}
-		if err := n.attachWith(p, true); err != nil {
-			n.leaveOut(p, err)
+		if err := s.attachWith(p, true); err != nil {
+			s.leaveOut(p, err)
 			return nil, err
 		}
 	}
-	n.paths.remember()
-	return p.open, n.registerDisks(ctx)
+	s.paths.remember()
+	return p.open, s.registerDisks(ctx)
 }
 
 // checkReopen rejects a path without a disk that this node may use. A new path takes the class
 // and the capacity that the disk had.
-func (n *Node) checkReopen(ctx context.Context, p *diskPath, newPath bool) error {
-	err := n.identify(p)
+func (s *diskSet) checkReopen(ctx context.Context, p *diskPath, newPath bool) error {
+	err := s.identify(p)
 	if p.empty {
 		return &store.Error{
 			Op: reopenOp, Kind: store.KindNotFound, Resource: p.Path, Err: errors.New("it holds no disk"),
@@ -131,17 +131,17 @@ func (n *Node) checkReopen(ctx context.Context, p *diskPath, newPath bool) error
 		return conflict(reopenOp, fmt.Errorf("%s: %w", p.Path, err), "its filesystem has stopped; check the kernel log, unmount it and mount it again, then repeat the command")
 	}
 	if err == nil && newPath {
-		row := n.diskByUUID(p.found.UUID[:])
+		row := s.diskByUUID(p.found.UUID[:])
 		p.Class = className(placement.DiskClass(row.GetClass()))
 		if total, _, err := diskfs.OS(p.Path).Space(); err == nil && int64(row.GetBytes()) < total {
 			p.Bytes = int64(row.GetBytes())
 		}
 	}
-	if other := n.paths.openAt(p.found.UUID[:]); err == nil && other != nil {
+	if other := s.paths.openAt(p.found.UUID[:]); err == nil && other != nil {
 		err = fmt.Errorf("it holds the same disk as %s, or a copy of it", other.Path)
 	}
 	if err == nil {
-		err = n.checkFound(ctx, p)
+		err = s.checkFound(ctx, p)
 	}
 	if err != nil {
 		return conflict(reopenOp, fmt.Errorf("%s: %w", p.Path, err), "check the path and the node; a disk of another node needs a path at which no other disk belongs")
@@ -161,15 +161,15 @@ func className(class placement.DiskClass) string {
 
 // resumeSuspended closes the suspended disks that can be opened again, and reports whether there
 // were any. attachFound then opens them. The caller holds the turn.
-func (n *Node) resumeSuspended() (closed bool) {
-	for _, p := range n.paths.all {
+func (s *diskSet) resumeSuspended() (closed bool) {
+	for _, p := range s.paths.all {
 		if p.open == nil || !p.open.Suspended() || time.Now().Before(p.retryAt) {
 			continue
 		}
 		p.retryAt = time.Now().Add(resumeAfter)
 		if p.open.CanResume() {
-			n.log.Warn("reopening a disk that was short of a resource", "disk", p.Path, "err", p.open.Failed())
-			n.detach(p)
+			s.log.Warn("reopening a disk that was short of a resource", "disk", p.Path, "err", p.open.Failed())
+			s.detach(p)
 			closed = true
 		}
 	}

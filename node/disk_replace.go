@@ -32,54 +32,54 @@ func (n *Node) ReplaceDisk(ctx context.Context, at placement.NodeID, path string
 	return rpc.DisksReplace.Call(ctx, n.fabric, at, &pb.ReplaceDiskRequest{Path: path})
 }
 
-func (n *Node) serveReplaceDisk(ctx context.Context, _ fabric.Peer, r *pb.ReplaceDiskRequest) (*pb.ReplaceDiskReply, error) {
+func (s *diskSet) serveReplaceDisk(ctx context.Context, _ fabric.Peer, r *pb.ReplaceDiskRequest) (*pb.ReplaceDiskReply, error) {
 	const op = "replace disk"
-	if !n.isRegistered() {
-		return nil, &store.Error{Op: op, Kind: store.KindUnavailable, Resource: n.id.Name, Hint: "the node is still starting; see `cairn status`"}
+	if !s.isRegistered() {
+		return nil, &store.Error{Op: op, Kind: store.KindUnavailable, Resource: s.id.Name, Hint: "the node is still starting; see `cairn status`"}
 	}
-	if err := n.paths.lock(ctx); err != nil {
+	if err := s.paths.lock(ctx); err != nil {
 		return nil, err
 	}
-	defer n.paths.unlock()
-	i := slices.IndexFunc(n.paths.all, func(p *diskPath) bool { return filepath.Clean(p.Path) == filepath.Clean(r.Path) })
+	defer s.paths.unlock()
+	i := slices.IndexFunc(s.paths.all, func(p *diskPath) bool { return filepath.Clean(p.Path) == filepath.Clean(r.Path) })
 	if i < 0 {
 		return nil, &store.Error{
-			Op: op, Kind: store.KindNotFound, Resource: r.Path, Err: fmt.Errorf("it is not a disk of node %s", n.id.Name),
+			Op: op, Kind: store.KindNotFound, Resource: r.Path, Err: fmt.Errorf("it is not a disk of node %s", s.id.Name),
 			Hint: "give the path as `cairn status` shows it; to add a disk, use `cairn disk add`",
 		}
 	}
-	if err := n.checkPaths(ctx); err != nil {
+	if err := s.checkPaths(ctx); err != nil {
 		return nil, err
 	}
-	if err := n.checkEmpty(op, n.paths.all[i]); err != nil || r.CheckOnly {
+	if err := s.checkEmpty(op, s.paths.all[i]); err != nil || r.CheckOnly {
 		return &pb.ReplaceDiskReply{}, err
 	}
-	return n.replace(ctx, n.paths.all[i])
+	return s.replace(ctx, s.paths.all[i])
 }
 
 // replace formats a path. After a crash behind the format, the next start registers the new
 // disk, and the old one is marked out after down_out like any that is missing.
-func (n *Node) replace(ctx context.Context, p *diskPath) (*pb.ReplaceDiskReply, error) {
-	old := n.diskByUUID(p.uuid)
-	if err := n.format(p); err != nil {
+func (s *diskSet) replace(ctx context.Context, p *diskPath) (*pb.ReplaceDiskReply, error) {
+	old := s.diskByUUID(p.uuid)
+	if err := s.format(p); err != nil {
 		return nil, err
 	}
-	if err := n.attach(p); err != nil {
+	if err := s.attach(p); err != nil {
 		return nil, err
 	}
-	n.paths.remember()
-	if err := n.registerDisks(ctx); err != nil {
+	s.paths.remember()
+	if err := s.registerDisks(ctx); err != nil {
 		return nil, err
 	}
 	reply := &pb.ReplaceDiskReply{Disk: uint32(p.open.Identity().Disk)}
-	if old.GetNode() != uint32(n.id.Node) { // unknown, or moved to another node
+	if old.GetNode() != uint32(s.id.Node) { // unknown, or moved to another node
 		return reply, nil
 	}
 	reply.Replaces = old.Id
-	return reply, n.root.MarkReplaced(ctx, placement.DiskID(old.Id))
+	return reply, s.root.MarkReplaced(ctx, placement.DiskID(old.Id))
 }
 
-func (n *Node) checkEmpty(op string, p *diskPath) error {
+func (s *diskSet) checkEmpty(op string, p *diskPath) error {
 	e := &store.Error{
 		Op: op, Kind: store.KindNotEmpty, Resource: p.Path,
 		Hint: "cairn never overwrites data: mount an empty filesystem there and keep this one until `cairn status` is healthy; to use a failed disk again, run `cairn disk reopen`",
@@ -88,7 +88,7 @@ func (n *Node) checkEmpty(op string, p *diskPath) error {
 		e.Err = fmt.Errorf("it holds disk %d, which is in use", p.open.Identity().Disk)
 		return e
 	}
-	names, err := n.opts.Volume(p.Path).Contents()
+	names, err := s.opts.Volume(p.Path).Contents()
 	if err != nil || len(names) == 0 {
 		return err
 	}

@@ -41,8 +41,8 @@ func responds(touched <-chan struct{}) bool {
 }
 
 // checkResponds fails for a disk that completes no writes, and at once while an earlier one hangs.
-func (n *Node) checkResponds(p *diskPath) error {
-	if n.opts.Credentials == nil { // the disks are simulated
+func (s *diskSet) checkResponds(p *diskPath) error {
+	if s.opts.Credentials == nil { // the disks are simulated
 		return nil
 	}
 	if p.touched != nil && !isClosed(p.touched) {
@@ -108,9 +108,9 @@ func identifyAt(path string) (disk.Identity, error) {
 }
 
 // identifyVolume is identifyAt for disks that may be simulated.
-func (n *Node) identifyVolume(path string) (disk.Identity, error) {
-	if n.opts.Credentials == nil {
-		return n.opts.Volume(path).Identify()
+func (s *diskSet) identifyVolume(path string) (disk.Identity, error) {
+	if s.opts.Credentials == nil {
+		return s.opts.Volume(path).Identify()
 	}
-	return readDisk(path, n.opts.Volume(path).Identify)
+	return readDisk(path, s.opts.Volume(path).Identify)
 }

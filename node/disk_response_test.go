@@ -16,13 +16,13 @@ import (
 
 func TestDiskThatHangsIsNotOpened(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := &Node{opts: Options{Credentials: &pki.Credentials{}}}
+		s := &diskSet{member: &member{opts: Options{Credentials: &pki.Credentials{}}}}
 		hanging := make(chan struct{})
 		require.False(t, responds(hanging))
 		p := &diskPath{Disk: config.Disk{Path: t.TempDir()}, touched: hanging}
-		require.ErrorIs(t, n.attach(p), errNoResponse)
+		require.ErrorIs(t, s.attach(p), errNoResponse)
 		close(hanging)
-		require.NoError(t, n.checkResponds(p))
+		require.NoError(t, s.checkResponds(p))
 	})
 }
 
@@ -70,4 +70,12 @@ func TestNodeStartsWhileTheIndexOfADiskHangs(t *testing.T) {
 	require.Eventually(t, func() bool { return len(n.Data().ByID()) == 2 }, time.Minute, 20*time.Millisecond)
 	require.NoError(t, os.WriteFile(pipe, text, 0o600))
 	require.Eventually(t, func() bool { return len(n.Data().ByID()) == 3 }, time.Minute, 20*time.Millisecond)
+}
+
+func TestDiskThatIsNotAdmittedIsNotOpened(t *testing.T) {
+	s := &diskSet{member: founder(t), admit: func(string, [16]byte) error { return errOutOfDate }}
+	p := &diskPath{Disk: s.configured()[0]}
+	require.NoError(t, s.format(p))
+	require.ErrorIs(t, s.attach(p), errOutOfDate)
+	require.Nil(t, p.opening)
 }

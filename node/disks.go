@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"path/filepath"
+	"sync/atomic"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -21,37 +22,53 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// openDisks opens the disks that are at the configured paths. A disk that does not open,
+// diskSet opens, watches and registers the data disks of a node. See "Disks" in the package's comment.
+type diskSet struct {
+	*member
+	admit    func(path string, uuid [16]byte) error           // runs before a disk is opened
+	register func(context.Context) (*pb.RegisterReply, error) // tells the root group of the node and its disks
+	changed  func()                                           // follows each registration, once the node is ready
+
+	// These are set by open.
+	paths   *diskPaths
+	data    *data.Server
+	holders *journal.Server
+
+	withAdded   atomic.Pointer[[]config.Disk] // see configured
+	writeProbes atomic.Pointer[writeProbes]   // nil until they are started
+}
+
+// open opens the disks that are at the configured paths. A disk that does not open,
 // because it failed or is not mounted, is left out and reported: the others serve. See
 // "Disks" in the package's comment.
-func (n *Node) openDisks() error {
-	n.paths = newDiskPaths(n.cfg.Disks)
-	n.paths.tables = disk.NewTableCache()
-	n.onClose(func() error { n.paths.tables.Unref(); return nil })
-	n.data = data.NewServer(n.fabric, n.log)
-	n.data.Simulated = n.opts.Credentials == nil
-	n.onClose(func() error { return n.data.Close(!n.killed.Load()) })
-	n.holders = journal.NewServer(n.fabric, cmp.Or(n.opts.MetaFS, vfs.Default), filepath.Join(n.cfg.Dir, "journals"), n.log)
-	n.onClose(func() error { return n.holders.Close(!n.killed.Load()) })
-	n.onClose(n.dropOpenings)
-	for _, p := range n.paths.all {
-		err := n.identify(p)
-		if p.empty && (n.cfg.FormatEmptyDisks || n.id.NewDir && within(n.cfg.Dir, p.Path)) {
-			err = n.format(p)
+func (s *diskSet) open() error {
+	s.paths = newDiskPaths(s.cfg.Disks)
+	s.paths.tables = disk.NewTableCache()
+	s.onClose(func() error { s.paths.tables.Unref(); return nil })
+	s.data = data.NewServer(s.fabric, s.log)
+	s.data.Simulated = s.opts.Credentials == nil
+	s.onClose(func() error { return s.data.Close(!s.killed.Load()) })
+	s.holders = journal.NewServer(s.fabric, cmp.Or(s.opts.MetaFS, vfs.Default), filepath.Join(s.cfg.Dir, "journals"), s.log)
+	s.onClose(func() error { return s.holders.Close(!s.killed.Load()) })
+	s.onClose(s.dropOpenings)
+	for _, p := range s.paths.all {
+		err := s.identify(p)
+		if p.empty && (s.cfg.FormatEmptyDisks || s.id.NewDir && within(s.cfg.Dir, p.Path)) {
+			err = s.format(p)
 		}
-		if err == nil && !n.copiedElsewhere(p) {
-			err = n.attach(p)
+		if err == nil && !s.copiedElsewhere(p) {
+			err = s.attach(p)
 		}
 		if store.Is(err, store.KindUnknownFormat) || store.Is(err, store.KindConflict) {
 			return err
 		}
 		if err != nil && !p.empty { // only the root group knows whether an empty one is new
-			n.leaveOut(p, err)
+			s.leaveOut(p, err)
 		}
 	}
-	rpc.DisksReplace.Handle(n.fabric, n.serveReplaceDisk)
-	rpc.DisksAdd.Handle(n.fabric, n.serveAddDisk)
-	rpc.DisksReopen.Handle(n.fabric, n.serveReopenDisk)
+	rpc.DisksReplace.Handle(s.fabric, s.serveReplaceDisk)
+	rpc.DisksAdd.Handle(s.fabric, s.serveAddDisk)
+	rpc.DisksReopen.Handle(s.fabric, s.serveReopenDisk)
 	return nil
 }
 
@@ -68,50 +85,50 @@ func within(dir, path string) bool {
 const verifyOneIn = 1000
 
 // format makes a new disk at an empty path.
-func (n *Node) format(p *diskPath) error {
+func (s *diskSet) format(p *diskPath) error {
 	var id disk.Identity
 	if _, err := rand.Read(id.UUID[:]); err != nil {
 		return err
 	}
-	if err := n.opts.Volume(p.Path).Format(id); err != nil {
+	if err := s.opts.Volume(p.Path).Format(id); err != nil {
 		return err
 	}
-	n.log.Info("a new disk is formatted", "disk", p.Path)
-	return n.identify(p)
+	s.log.Info("a new disk is formatted", "disk", p.Path)
+	return s.identify(p)
 }
 
 // attach opens the disk at a path and serves it.
-func (n *Node) attach(p *diskPath) error { return n.attachWith(p, false) }
+func (s *diskSet) attach(p *diskPath) error { return s.attachWith(p, false) }
 
 // attachWith is attach; with ignoreMark it also opens a disk that is marked as failed.
-func (n *Node) attachWith(p *diskPath, ignoreMark bool) error {
-	o, err := n.openDisk(p, ignoreMark)
+func (s *diskSet) attachWith(p *diskPath, ignoreMark bool) error {
+	o, err := s.openDisk(p, ignoreMark)
 	if err != nil {
 		return p.failedToOpen(err)
 	}
 	d := o.disk
 	if o.marked { // the superblock has the mark now, until the disk is verified
-		if err := n.forgetFailure(p.found.UUID); err != nil {
-			return p.failedToOpen(errors.Join(err, n.holders.Remove(d), d.Close()))
+		if err := s.stored.forgetFailure(p.found.UUID); err != nil {
+			return p.failedToOpen(errors.Join(err, s.holders.Remove(d), d.Close()))
 		}
 	}
 	if st, err := d.Stats(); err == nil && st.Rebuilt {
-		n.log.Warn("a disk's index was damaged and has been rebuilt from its segments", "disk", p.Path, "shards", st.Shards)
+		s.log.Warn("a disk's index was damaged and has been rebuilt from its segments", "disk", p.Path, "shards", st.Shards)
 	}
 	p.open = d
-	n.data.Add(d, p.Path, diskClass(p.Class))
+	s.data.Add(d, p.Path, diskClass(p.Class))
 	if o.journalErr == nil {
-		n.markGivenUp(d.FS()) // a recovery may have run while the disk was opening
+		s.markGivenUp(d.FS()) // a recovery may have run while the disk was opening
 	}
 	p.journalWaits = errors.Is(o.journalErr, errHistoryUnknown)
 	switch err := o.journalErr; {
 	case store.Is(err, store.KindUnknownFormat):
 		return err
 	case diskfs.Transient(err):
-		n.detach(p)
+		s.detach(p)
 		return p.failedToOpen(err)
 	case err != nil && !p.journalWaits:
-		n.log.Error("cannot open a disk's journal; the disk runs without one", "disk", p.Path, "err", err)
+		s.log.Error("cannot open a disk's journal; the disk runs without one", "disk", p.Path, "err", err)
 	}
 	p.problem, p.openErr = "", nil
 	return nil
@@ -128,9 +145,9 @@ func (p *diskPath) failedToOpen(err error) error {
 }
 
 // detach stops serving a disk, and writes nothing more to it.
-func (n *Node) detach(p *diskPath) {
-	if err := errors.Join(n.holders.Remove(p.open), n.data.Remove(p.open)); err != nil {
-		n.log.Warn("cannot close a disk", "disk", p.Path, "err", err)
+func (s *diskSet) detach(p *diskPath) {
+	if err := errors.Join(s.holders.Remove(p.open), s.data.Remove(p.open)); err != nil {
+		s.log.Warn("cannot close a disk", "disk", p.Path, "err", err)
 	}
 	p.open = nil
 }
@@ -147,25 +164,34 @@ func diskClass(s string) placement.DiskClass {
 
 // registerDisks tells the root group of the node, its paths and its disks, and the disks
 // of their numbers. The caller holds the turn.
-func (n *Node) registerDisks(ctx context.Context) error {
-	reply, err := n.register(ctx)
+func (s *diskSet) registerDisks(ctx context.Context) error {
+	reply, err := s.register(ctx)
 	if err == nil {
-		err = n.adoptDisks(reply)
+		err = s.adoptDisks(reply)
 	}
-	n.paths.unregistered = err != nil
-	if n.isReady() {
-		n.scrubber.Refresh()
+	s.paths.unregistered = err != nil
+	if s.isReady() {
+		s.changed()
 	}
 	return err
 }
 
+// reregister is registerDisks for a caller that does not hold the turn.
+func (s *diskSet) reregister(ctx context.Context) error {
+	if err := s.paths.lock(ctx); err != nil {
+		return err
+	}
+	defer s.paths.unlock()
+	return s.registerDisks(ctx)
+}
+
 // adoptDisks tells the disks the numbers that the root gave them. A disk of
 // another cluster is refused.
-func (n *Node) adoptDisks(r *pb.RegisterReply) error {
+func (s *diskSet) adoptDisks(r *pb.RegisterReply) error {
 	var errs []error
-	for i, d := range n.data.Disks() {
+	for i, d := range s.data.Disks() {
 		if i < len(r.Disks) {
-			errs = append(errs, n.data.Adopt(d, [16]byte(r.ClusterId), placement.DiskID(r.Disks[i])))
+			errs = append(errs, s.data.Adopt(d, [16]byte(r.ClusterId), placement.DiskID(r.Disks[i])))
 		}
 	}
 	return errors.Join(errs...)
@@ -181,45 +207,10 @@ func disksAt(paths []config.Disk) (rows []*pb.DiskRow) {
 	return rows
 }
 
-// heartbeat describes the node, once it is registered.
-func (n *Node) heartbeat() *pb.HeartbeatRequest {
-	select {
-	case <-n.registered:
-	default:
-		return nil
-	}
-	beats := n.data.Beats()
-	n.holders.Tell(beats)
-	if probes := n.writeProbes.Load(); probes != nil {
-		probes.noteReadOnly(beats)
-	}
-	r := &pb.HeartbeatRequest{Node: uint32(n.id.Node), Incarnation: n.id.Incarnation[:], Disks: beats}
-	for _, g := range n.Groups() {
-		if !g.IsLeader() {
-			continue
-		}
-		led := &pb.LedGroup{Group: uint32(g.ID()), Term: g.Stats().Term}
-		for _, m := range g.Members() {
-			if m.Voter {
-				led.Voters = append(led.Voters, uint32(m.Node))
-			}
-		}
-		r.Led = append(r.Led, led)
-	}
-	if blocked := n.paths.blocked.Load(); blocked != nil {
-		r.BlockedDisks = *blocked
-	}
-	if used := n.fallbacks.Load(); used != nil {
-		r.UsedFallbacks = *used
-	}
-	if n.isReady() {
-		r.Slowdown = n.blobs.Slowdown()
-		if began, ok := n.blobs.OldestRead(); ok {
-			r.OldestReadMs = began.UnixMilli()
-		}
-	}
-	return r
-}
-
 func nodeID(r *pb.NodeRow) placement.NodeID         { return placement.NodeID(r.Id) }
 func memberNode(m *pb.GroupMember) placement.NodeID { return placement.NodeID(m.Node) }
+
+// hangs reports whether the probe of the disk at a path has stalled.
+func (s *diskSet) hangs(path string) bool {
+	return s.writeProbes.Load() != nil && s.data.Hung(path) // the probes start after s.data is set
+}

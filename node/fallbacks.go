@@ -24,7 +24,7 @@ func (n *Node) watchFallbacks(ctx context.Context) {
 }
 
 func (n *Node) usedFallbacks(ctx context.Context) (used []uint32) {
-	disks := n.data.ByID()
+	disks := n.disks.data.ByID()
 	for _, pg := range n.root.View().PGs() {
 		if pg.Class != placement.PGFallback {
 			continue

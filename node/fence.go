@@ -132,7 +132,7 @@ func (n *Node) fenceOff(nodes []placement.NodeID) error {
 	n.fencing.Lock()
 	defer n.fencing.Unlock()
 	all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(*n.fence.removed.Load(), nodes))))
-	if err := n.amend(func(id *Identity) { id.Removed = all }); err != nil {
+	if err := n.stored.amend(func(id *Identity) { id.Removed = all }); err != nil {
 		return fmt.Errorf("record the removed nodes: %w", err)
 	}
 	n.fence.removed.Store(&all)

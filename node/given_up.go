@@ -88,7 +88,7 @@ func (g *givenUp) splitFrom() (nodes []uint32) {
 
 // amendGivenUp is [Node.amend] for the fields that [givenUp] copies.
 func (n *Node) amendGivenUp(change func(*Identity)) error {
-	return n.amend(func(id *Identity) {
+	return n.stored.amend(func(id *Identity) {
 		if id.GivenUp == nil {
 			id.GivenUp = map[placement.NodeID]string{}
 		}
@@ -113,7 +113,7 @@ func (n *Node) giveUp(nodes []placement.NodeID, era store.Era) error {
 	if err != nil {
 		return fmt.Errorf("record the lost nodes: %w", err)
 	}
-	n.markDisksGivenUp()
+	n.disks.markDisksGivenUp()
 	defer n.fence.givenUp.restart()
 	return n.fenceOff(nodes)
 }

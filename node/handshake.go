@@ -34,7 +34,7 @@ var errExcluded = store.Errorf(store.KindUnavailable, "raft call", "this node is
 // of the caller's run and that generation, which is 0 until a recovery with loss.
 type raftGate struct {
 	fabric.Fabric
-	node *Node
+	guard *identityGuard
 }
 
 const runSize = 8
@@ -44,19 +44,18 @@ func (g raftGate) Call(ctx context.Context, to placement.NodeID, m fabric.Method
 	if !raftgroup.Replicates(m) {
 		return g.Fabric.Call(ctx, to, m, req)
 	}
-	n := g.node
-	if n.excluded() {
+	if g.guard.excluded() {
 		return nil, errExcluded
 	}
-	stamp := n.witness.run + uint64(n.fence.history.current())
+	stamp := g.guard.witness.run + uint64(g.guard.fence.history.current())
 	head := binary.BigEndian.AppendUint64(make([]byte, 0, runSize+len(req.Head)), stamp)
 	req = &fabric.Message{Head: append(head, req.Head...), Body: req.Body, PlainStream: req.PlainStream}
-	if n.witness.trustedRun(to) != 0 {
+	if g.guard.witness.trustedRun(to) != 0 {
 		if reply, err := g.Fabric.Call(ctx, to, m, req); err == nil || store.ReasonOf(err) != reasonHandshake {
 			return reply, err
 		}
 	}
-	if err := n.handshake(ctx, to, false); err != nil {
+	if err := g.guard.handshake(ctx, to, false); err != nil {
 		return nil, err
 	}
 	return g.Fabric.Call(ctx, to, m, req)
@@ -69,7 +68,7 @@ func (g raftGate) Handle(m fabric.Method, h fabric.Handler) {
 		return
 	}
 	g.Fabric.Handle(m, func(ctx context.Context, from fabric.Peer, req *fabric.Message) (*fabric.Message, error) {
-		if g.node.excluded() {
+		if g.guard.excluded() {
 			return nil, errExcluded
 		}
 		if err := g.checkStamp(from.Node, req.Head); err != nil {
@@ -81,7 +80,7 @@ func (g raftGate) Handle(m fabric.Method, h fabric.Handler) {
 
 // checkStamp checks the beginning of a call.
 func (g raftGate) checkStamp(from placement.NodeID, head []byte) error {
-	run, history := g.node.witness.trustedRun(from), &g.node.fence.history
+	run, history := g.guard.witness.trustedRun(from), &g.guard.fence.history
 	if run == 0 || len(head) < runSize || binary.BigEndian.Uint64(head)-run > math.MaxUint8 {
 		return &store.Error{Op: "raft call", Kind: store.KindUnavailable, Reason: reasonHandshake, Err: errors.New("no handshake with this process yet")}
 	}
@@ -92,78 +91,78 @@ func (g raftGate) checkStamp(from placement.NodeID, head []byte) error {
 }
 
 // excluded reports whether this process must stay out of Raft.
-func (n *Node) excluded() bool {
-	outdated, duplicate := n.witness.standing(n.incarnation)
+func (g *identityGuard) excluded() bool {
+	outdated, duplicate := g.witness.standing(g.incarnation)
 	return outdated || duplicate
 }
 
-func (n *Node) handshakeRequest(peer placement.NodeID) *pb.HandshakeRequest {
-	return &pb.HandshakeRequest{State: n.witness.stateFor(peer, n.incarnation), Addr: n.cfg.Advertise}
+func (g *identityGuard) handshakeRequest(peer placement.NodeID) *pb.HandshakeRequest {
+	return &pb.HandshakeRequest{State: g.witness.stateFor(peer, g.incarnation), Addr: g.cfg.Advertise}
 }
 
 // handshake exchanges counters with a peer. With verify the peer also checks this node's
 // incarnation against the root group, which takes a quorum.
-func (n *Node) handshake(ctx context.Context, peer placement.NodeID, verify bool) error {
-	req := n.handshakeRequest(peer)
-	req.Verify = verify && len(n.id.Former) == 0 // a new incarnation is not in the row yet
-	reply, err := rpc.IdentityHandshake.Call(ctx, n.fabric, peer, req)
+func (g *identityGuard) handshake(ctx context.Context, peer placement.NodeID, verify bool) error {
+	req := g.handshakeRequest(peer)
+	req.Verify = verify && len(g.id.Former) == 0 // a new incarnation is not in the row yet
+	reply, err := rpc.IdentityHandshake.Call(ctx, g.fabric, peer, req)
 	if err != nil {
-		return n.checkRejected(err)
+		return g.checkRejected(err)
 	}
-	if reply.Superseded || !n.witness.meet(peer, n.incarnation, reply.State) {
-		n.markOutdated()
+	if reply.Superseded || !g.witness.meet(peer, g.incarnation, reply.State) {
+		g.markOutdated()
 		return errExcluded
 	}
 	return nil
 }
 
 // checkRejected stops this process if err says that another one runs as its node.
-func (n *Node) checkRejected(err error) error {
+func (g *identityGuard) checkRejected(err error) error {
 	if err != nil && store.ReasonOf(err) == reasonDuplicate {
-		n.witness.setDuplicate()
-		n.fatal(err)
+		g.witness.setDuplicate()
+		g.fatal(err)
 	}
 	return err
 }
 
-func (n *Node) serveHandshake(ctx context.Context, from fabric.Peer, r *pb.HandshakeRequest) (*pb.HandshakeReply, error) {
+func (g *identityGuard) serveHandshake(ctx context.Context, from fabric.Peer, r *pb.HandshakeRequest) (*pb.HandshakeReply, error) {
 	if r.GetState().GetRun() == 0 {
 		return nil, store.Errorf(store.KindInvalid, "handshake", "a malformed request")
 	}
-	if n.excluded() {
+	if g.excluded() {
 		return nil, errExcluded
 	}
-	if r.State.Run != n.witness.trustedRun(from.Node) {
-		if err := n.checkOnlyProcess(ctx, from.Node, r); err != nil {
+	if r.State.Run != g.witness.trustedRun(from.Node) {
+		if err := g.checkOnlyProcess(ctx, from.Node, r); err != nil {
 			return nil, err
 		}
 	}
 	if r.Outdated {
-		name := n.root.View().Node(from.Node).GetName()
-		n.reject(ctx, Rejection{
+		name := g.root.View().Node(from.Node).GetName()
+		g.reject(ctx, Rejection{
 			Action: "StartNode", Node: name, Addr: r.Addr,
 			Err: conflict("start node", fmt.Errorf("node %s was started from an old disk image; it does not vote until it has copied its metadata again", name), ""),
 		})
 		return &pb.HandshakeReply{}, nil
 	}
-	if !n.witness.meet(from.Node, n.incarnation, r.State) {
-		n.markOutdated()
+	if !g.witness.meet(from.Node, g.incarnation, r.State) {
+		g.markOutdated()
 		return nil, errExcluded
 	}
 	return &pb.HandshakeReply{
-		State: n.witness.stateFor(from.Node, n.incarnation), Superseded: r.Verify && n.superseded(ctx, from.Node, r.State.Incarnation),
+		State: g.witness.stateFor(from.Node, g.incarnation), Superseded: r.Verify && g.superseded(ctx, from.Node, r.State.Incarnation),
 	}, nil
 }
 
 // checkOnlyProcess rejects a caller if another process answers at its node's registered address.
 // After a restart the caller itself answers there, and after a move nothing does.
-func (n *Node) checkOnlyProcess(ctx context.Context, id placement.NodeID, r *pb.HandshakeRequest) error {
-	answer, maybeUp := n.presence(ctx, id)
-	row := n.root.View().Node(id)
+func (g *identityGuard) checkOnlyProcess(ctx context.Context, id placement.NodeID, r *pb.HandshakeRequest) error {
+	answer, maybeUp := g.presence(ctx, id)
+	row := g.root.View().Node(id)
 	switch {
 	case answer != nil && answer.Run != r.State.Run:
 		err := duplicateError(row.GetName(), row.GetAddr())
-		n.reject(ctx, Rejection{Action: "StartNode", Node: row.GetName(), Addr: r.Addr, Err: err})
+		g.reject(ctx, Rejection{Action: "StartNode", Node: row.GetName(), Addr: r.Addr, Err: err})
 		return err
 	case answer == nil && maybeUp && r.Addr != row.GetAddr():
 		return &store.Error{
@@ -183,13 +182,13 @@ func duplicateError(name, addr string) error {
 }
 
 // superseded reports whether the root group is known to name another incarnation of a node.
-func (n *Node) superseded(ctx context.Context, id placement.NodeID, incarnation string) bool {
+func (g *identityGuard) superseded(ctx context.Context, id placement.NodeID, incarnation string) bool {
 	differs := func() bool {
-		row := n.root.View().Node(id)
+		row := g.root.View().Node(id)
 		theirs, err := hex.DecodeString(incarnation)
 		return err == nil && row != nil && !bytes.Equal(row.Incarnation, theirs)
 	}
 	ctx, cancel := context.WithTimeout(ctx, presenceTimeout)
 	defer cancel()
-	return differs() && n.root.Sync(ctx) == nil && differs()
+	return differs() && g.root.Sync(ctx) == nil && differs()
 }

@@ -148,7 +148,7 @@ func (n *Node) recordHistory(era store.Era) error {
 	if era <= n.fence.history.current() {
 		return nil
 	}
-	err := n.amend(func(id *Identity) {
+	err := n.stored.amend(func(id *Identity) {
 		id.History = era
 		id.beginEra(era)
 	})

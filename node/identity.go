@@ -157,27 +157,6 @@ func (id *Identity) Save(dir string) error {
 	return id.write(path)
 }
 
-// amend changes the identity in the node's directory. A crash leaves the old one or
-// the new one.
-func (n *Node) amend(change func(*Identity)) error {
-	n.amending.Lock()
-	defer n.amending.Unlock()
-	id, err := LoadIdentity(n.cfg.Dir)
-	if err != nil {
-		return err
-	}
-	change(id)
-	path := filepath.Join(n.cfg.Dir, identityFile)
-	if err := id.write(path); err != nil || n.mirror == nil {
-		return err
-	}
-	b, err := os.ReadFile(path)
-	if err == nil {
-		n.mirror.SetIdentity(b)
-	}
-	return err
-}
-
 func (id *Identity) write(path string) error {
 	id.Format, id.IncHex = identityFormat, id.Incarnation[:]
 	b, err := json.MarshalIndent(id, "", "  ")

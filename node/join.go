@@ -21,7 +21,12 @@ import (
 // caLabel names the CA's key among the sealed secrets.
 const caLabel = "cluster CA key"
 
-func (n *Node) clusterKey() pki.ClusterKey { return pki.ClusterKey(n.id.ClusterKey) }
+// joining issues join tokens and admits the nodes that present them. Its state is in the name registry.
+type joining struct {
+	*member
+	certs  *certificates
+	report func(*pb.ReportReply) // names the root keys of this node
+}
 
 // Join makes the identity of a node that was invited by a token: it asks a
 // member, which registers it and signs its certificate. rootKeys, if known, are the names
@@ -50,12 +55,12 @@ func Join(ctx context.Context, cfg *config.Config, token string, rootKeys ...str
 
 // Invite makes the identity of another node of the same process, as [Join] does
 // over the network.
-func (n *Node) Invite(ctx context.Context, cfg *config.Config) error {
+func (j *joining) Invite(ctx context.Context, cfg *config.Config) error {
 	req, id, err := newJoin(cfg, "")
 	if err != nil {
 		return err
 	}
-	reply, err := n.admit(ctx, req, nil)
+	reply, err := j.admit(ctx, req, nil)
 	if err != nil {
 		return err
 	}
@@ -96,55 +101,55 @@ func (id *Identity) accept(cfg *config.Config, r *pb.JoinReply) error {
 
 // serveJoins lets nodes in that have no certificate yet, where the fabric has a
 // door for them; nodes of one process are invited without.
-func (n *Node) serveJoins() {
-	rpc.IdentityJoin.HandleOpen(n.opts.Fabric, n.serveJoin)
+func (j *joining) serveJoins() {
+	rpc.IdentityJoin.HandleOpen(j.opts.Fabric, j.serveJoin)
 }
 
 // serveJoin lets a node in that has a token.
-func (n *Node) serveJoin(ctx context.Context, _ fabric.Peer, r *pb.JoinRequest) (*pb.JoinReply, error) {
+func (j *joining) serveJoin(ctx context.Context, _ fabric.Peer, r *pb.JoinRequest) (*pb.JoinReply, error) {
 	t, err := pki.ParseToken(r.Token)
 	if err == nil {
-		err = t.Verify(n.clusterKey(), clustertime.Now())
+		err = t.Verify(j.clusterKey(), clustertime.Now())
 	}
 	if err != nil {
 		return nil, &store.Error{Op: "join", Kind: store.KindDenied, Err: err}
 	}
-	return n.admit(ctx, r, &t)
+	return j.admit(ctx, r, &t)
 }
 
 // admit registers a node and signs its certificate. token is nil for a node of this process.
-func (n *Node) admit(ctx context.Context, r *pb.JoinRequest, token *pki.Token) (*pb.JoinReply, error) {
+func (j *joining) admit(ctx context.Context, r *pb.JoinRequest, token *pki.Token) (*pb.JoinReply, error) {
 	select {
-	case <-n.registered: // before that there may be no cluster to join
+	case <-j.registered: // before that there may be no cluster to join
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	if err := n.checkJoin(ctx, r); err != nil {
+	if err := j.checkJoin(ctx, r); err != nil {
 		return nil, err
 	}
 	if token != nil {
-		if err := n.spendToken(ctx, *token, r.Node.Name); err != nil {
+		if err := j.spendToken(ctx, *token, r.Node.Name); err != nil {
 			if store.Is(err, store.KindDenied) {
-				n.reject(ctx, Rejection{Action: "JoinNode", Node: r.Node.Name, Addr: r.Node.Addr, Err: err})
+				j.reject(ctx, Rejection{Action: "JoinNode", Node: r.Node.Name, Addr: r.Node.Addr, Err: err})
 			}
 			return nil, err
 		}
 	}
-	r.Node.Paths = n.root.View().NodeNamed(r.Node.Name).GetPaths() // a node that joins again remembers its disks
-	reply := &pb.JoinReply{Registered: &pb.RegisterReply{}, ClusterKey: n.id.ClusterKey}
-	err := n.root.Propose(ctx, &pb.RootCommand{Cmd: &pb.RootCommand_Register{
+	r.Node.Paths = j.root.View().NodeNamed(r.Node.Name).GetPaths() // a node that joins again remembers its disks
+	reply := &pb.JoinReply{Registered: &pb.RegisterReply{}, ClusterKey: j.id.ClusterKey}
+	err := j.root.Propose(ctx, &pb.RootCommand{Cmd: &pb.RootCommand_Register{
 		Register: &pb.RegisterNode{Node: r.Node},
 	}}, reply.Registered)
 	if err != nil {
 		return nil, err
 	}
-	cluster := n.root.View().Cluster() // now that it is registered, no rotation can end without the node
+	cluster := j.root.View().Cluster() // now that it is registered, no rotation can end without the node
 	reply.CaCert, reply.CaGeneration = trustedBy(cluster), cluster.CaGeneration
-	if reply.NodeCert, err = n.sign(cluster, placement.NodeID(reply.Registered.Node), r.PublicKey); err != nil {
+	if reply.NodeCert, err = j.certs.sign(cluster, placement.NodeID(reply.Registered.Node), r.PublicKey); err != nil {
 		return nil, err
 	}
-	reply.ClusterVersion, reply.ClusterRelease, reply.AdminTls = cluster.FeatureLevel, cluster.Release, n.id.AdminTLS
-	for _, m := range n.root.View().Nodes() {
+	reply.ClusterVersion, reply.ClusterRelease, reply.AdminTls = cluster.FeatureLevel, cluster.Release, j.id.AdminTLS
+	for _, m := range j.root.View().Nodes() {
 		if m.Id != reply.Registered.Node {
 			reply.Members = append(reply.Members, m)
 		}
@@ -153,41 +158,41 @@ func (n *Node) admit(ctx context.Context, r *pb.JoinRequest, token *pki.Token) (
 }
 
 // checkJoin rejects a newcomer with the name or a disk of a node that is up.
-func (n *Node) checkJoin(ctx context.Context, r *pb.JoinRequest) error {
+func (j *joining) checkJoin(ctx context.Context, r *pb.JoinRequest) error {
 	if r.Node == nil {
 		return store.Errorf(store.KindInvalid, "join", "no node given")
 	}
-	if err := n.root.Sync(ctx); err != nil {
+	if err := j.root.Sync(ctx); err != nil {
 		return err
 	}
-	if err := root.CheckVersion(n.root.View().Cluster(), r.Node); err != nil {
+	if err := root.CheckVersion(j.root.View().Cluster(), r.Node); err != nil {
 		return err
 	}
-	if err := n.checkRootKeys(r.RootKeys); err != nil {
+	if err := j.checkRootKeys(r.RootKeys); err != nil {
 		return err
 	}
-	old := n.root.View().NodeNamed(r.Node.Name)
-	err := n.checkNameFree(ctx, old)
+	old := j.root.View().NodeNamed(r.Node.Name)
+	err := j.checkNameFree(ctx, old)
 	for _, d := range r.Disks {
-		row := n.diskByUUID(d.Uuid)
+		row := j.diskByUUID(d.Uuid)
 		if err != nil || row == nil || row.Node == old.GetId() {
 			continue
 		}
-		if taken := n.checkDiskFree(ctx, row); taken != nil {
+		if taken := j.checkDiskFree(ctx, row); taken != nil {
 			err = conflict("join", taken, "take that disk out of this node's configuration, or stop the node that uses it")
 		}
 	}
 	if store.Is(err, store.KindConflict) {
-		n.reject(ctx, Rejection{Action: "JoinNode", Node: r.Node.Name, Addr: r.Node.Addr, Err: err})
+		j.reject(ctx, Rejection{Action: "JoinNode", Node: r.Node.Name, Addr: r.Node.Addr, Err: err})
 	}
 	return err
 }
 
 // checkNameFree rejects the name of a node that is up. One that has only just fallen silent is
 // waited for until it counts as down.
-func (n *Node) checkNameFree(ctx context.Context, old *pb.NodeRow) error {
+func (j *joining) checkNameFree(ctx context.Context, old *pb.NodeRow) error {
 	for deadline := time.Now().Add(silenceTimeout); old != nil; retry.Sleep(ctx, 200*time.Millisecond) {
-		answer, maybeUp := n.presence(ctx, nodeID(old))
+		answer, maybeUp := j.presence(ctx, nodeID(old))
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()

@@ -26,53 +26,53 @@ type tokenRecord struct {
 }
 
 // Token returns an invitation for one or more nodes to join through this node.
-func (n *Node) Token(life time.Duration) (string, error) { return n.token(life, false) }
+func (j *joining) Token(life time.Duration) (string, error) { return j.token(life, false) }
 
 // SingleUseToken is [Node.Token] for one node.
-func (n *Node) SingleUseToken(life time.Duration) (string, error) {
-	if v := n.ClusterVersion(); v < version.V3 {
+func (j *joining) SingleUseToken(life time.Duration) (string, error) {
+	if v := j.ClusterVersion(); v < version.V3 {
 		return "", version.NotFinalized("create a single-use token", version.V3, v)
 	}
-	return n.token(life, true)
+	return j.token(life, true)
 }
 
-func (n *Node) token(life time.Duration, once bool) (string, error) {
+func (j *joining) token(life time.Duration, once bool) (string, error) {
 	now := clustertime.Now()
-	t, err := pki.NewToken(n.clusterKey(), n.CA(), []string{n.cfg.Advertise}, now.Add(life))
+	t, err := pki.NewToken(j.clusterKey(), j.certs.CA(), []string{j.cfg.Advertise}, now.Add(life))
 	if err != nil {
 		return "", err
 	}
-	if n.ClusterVersion() >= version.V3 {
-		t = t.Unique(n.clusterKey(), now, once)
+	if j.ClusterVersion() >= version.V3 {
+		t = t.Unique(j.clusterKey(), now, once)
 	}
 	return t.String(), nil
 }
 
 // RevokeToken makes a token useless. It may be repeated.
-func (n *Node) RevokeToken(ctx context.Context, token string) error {
+func (j *joining) RevokeToken(ctx context.Context, token string) error {
 	const op = "revoke a join token"
 	t, err := pki.ParseToken(token)
 	if err == nil {
-		err = t.Verify(n.clusterKey(), time.Time{})
+		err = t.Verify(j.clusterKey(), time.Time{})
 	}
 	if err != nil {
 		return &store.Error{Op: op, Kind: store.KindInvalid, Err: err}
 	}
-	if err := n.root.Require(ctx, op, version.V3); err != nil {
+	if err := j.root.Require(ctx, op, version.V3); err != nil {
 		return err
 	}
-	if err := n.recordToken(ctx, t, ""); !store.Is(err, store.KindExists) {
+	if err := j.recordToken(ctx, t, ""); !store.Is(err, store.KindExists) {
 		return err
 	}
 	return nil
 }
 
 // RevokeAllTokens makes all tokens useless that exist.
-func (n *Node) RevokeAllTokens(ctx context.Context) error {
-	if err := n.root.Require(ctx, "revoke all join tokens", version.V3); err != nil {
+func (j *joining) RevokeAllTokens(ctx context.Context) error {
+	if err := j.root.Require(ctx, "revoke all join tokens", version.V3); err != nil {
 		return err
 	}
-	return n.root.PutName(ctx, store.NameJoinToken, allTokens, encodeRecord(tokenRecord{IssuedBefore: clustertime.Now().UnixMilli()}))
+	return j.root.PutName(ctx, store.NameJoinToken, allTokens, encodeRecord(tokenRecord{IssuedBefore: clustertime.Now().UnixMilli()}))
 }
 
 func encodeRecord(r tokenRecord) []byte {
@@ -81,16 +81,16 @@ func encodeRecord(r tokenRecord) []byte {
 }
 
 // recordToken fails with [store.KindExists] if the token has a record. It deletes expired ones.
-func (n *Node) recordToken(ctx context.Context, t pki.Token, usedBy string) error {
-	_, err := n.root.CreateName(ctx, store.Name{Kind: store.NameJoinToken, Name: t.ID(), Attrs: encodeRecord(tokenRecord{Expires: t.Expires, UsedBy: usedBy})})
+func (j *joining) recordToken(ctx context.Context, t pki.Token, usedBy string) error {
+	_, err := j.root.CreateName(ctx, store.Name{Kind: store.NameJoinToken, Name: t.ID(), Attrs: encodeRecord(tokenRecord{Expires: t.Expires, UsedBy: usedBy})})
 	if err != nil {
 		return err
 	}
-	records, _ := n.root.ListNames(ctx, store.NameJoinToken, "", allTokens, 1000) // the next call tries again
+	records, _ := j.root.ListNames(ctx, store.NameJoinToken, "", allTokens, 1000) // the next call tries again
 	for _, name := range records {
 		var r tokenRecord
 		if json.Unmarshal(name.Attrs, &r) == nil && clustertime.Since(time.Unix(r.Expires, 0)) > 24*time.Hour {
-			_ = n.root.DeleteName(ctx, name.Kind, name.Name, name.Gen)
+			_ = j.root.DeleteName(ctx, name.Kind, name.Name, name.Gen)
 		}
 	}
 	return nil
@@ -98,11 +98,11 @@ func (n *Node) recordToken(ctx context.Context, t pki.Token, usedBy string) erro
 
 // spendToken rejects a token that is revoked or used up, and uses up a single-use one. If the join
 // fails after that, the node needs a new token.
-func (n *Node) spendToken(ctx context.Context, t pki.Token, node string) error {
+func (j *joining) spendToken(ctx context.Context, t pki.Token, node string) error {
 	why := ""
 	for _, id := range []string{allTokens, t.ID()} {
 		var r tokenRecord
-		name, err := n.root.ReadName(ctx, store.NameJoinToken, id)
+		name, err := j.root.ReadName(ctx, store.NameJoinToken, id)
 		if store.Is(err, store.KindNotFound) {
 			continue
 		}
@@ -119,7 +119,7 @@ func (n *Node) spendToken(ctx context.Context, t pki.Token, node string) error {
 		}
 	}
 	if why == "" && t.Once {
-		if err := n.recordToken(ctx, t, node); store.Is(err, store.KindExists) {
+		if err := j.recordToken(ctx, t, node); store.Is(err, store.KindExists) {
 			why = "the join token was for one node, and has been used"
 		} else if err != nil {
 			return err

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -45,4 +46,12 @@ func TestJoinTokensCanBeRevokedAndUsedUp(t *testing.T) {
 	require.ErrorContains(t, join("c2", kept), "was revoked")
 	time.Sleep(2 * time.Millisecond)
 	require.NoError(t, join("c2", must(a.Token(time.Hour))))
+}
+
+func TestTokenOfAnotherClusterIsNotRevoked(t *testing.T) {
+	other := founder(t)
+	token, err := pki.NewToken(other.clusterKey(), []byte(other.id.CACert), []string{"127.0.0.1:1"}, time.Now().Add(time.Hour))
+	require.NoError(t, err)
+	j := &joining{member: founder(t)}
+	require.Equal(t, store.KindInvalid, store.KindOf(j.RevokeToken(t.Context(), token.String())))
 }

@@ -27,7 +27,7 @@ func (n *Node) openHost() error {
 		err = n.discardMeta()
 	}
 	if err == nil {
-		n.witness, err = openWitness(n.metaFS(), n.cfg.Dir)
+		n.guard.witness, err = openWitness(n.metaFS(), n.cfg.Dir)
 	}
 	if err != nil {
 		return err
@@ -51,14 +51,14 @@ func (n *Node) openHost() error {
 		return nil
 	}
 	n.id.Fresh = false
-	return n.amend(func(id *Identity) { id.Fresh, id.Discard, id.MetaMounted = false, false, mounted })
+	return n.stored.amend(func(id *Identity) { id.Fresh, id.Discard, id.MetaMounted = false, false, mounted })
 }
 
 func (n *Node) tryHost() (err error) {
-	n.incarnation = hex.EncodeToString(n.id.Incarnation[:])
+	n.guard.incarnation = hex.EncodeToString(n.id.Incarnation[:])
 	n.host, err = raftgroup.Open(raftgroup.Options{
-		Dir: metaDir(n.cfg), Fabric: raftGate{n.fabric, n}, Incarnation: n.id.Incarnation, Begun: !n.id.Fresh,
-		Logger: n.log, OnFatal: n.opts.OnFatal, Clock: n.opts.Clock, Cluster: n.clock, FS: n.hostFS(), Killpoint: n.opts.Killpoint,
+		Dir: metaDir(n.cfg), Fabric: raftGate{n.fabric, n.guard}, Incarnation: n.id.Incarnation, Begun: !n.id.Fresh,
+		Logger: n.log, OnFatal: n.opts.OnFatal, Clock: n.opts.Clock, Cluster: n.clock, FS: n.mirror.hostFS(), Killpoint: n.opts.Killpoint,
 		SegmentBytes: n.opts.LogSegmentBytes,
 	})
 	return err
@@ -68,7 +68,7 @@ func metaDir(cfg *config.Config) string { return filepath.Join(cfg.Dir, "meta") 
 
 // reincarnate makes the node one that Raft has never met.
 func (n *Node) reincarnate() error {
-	if err := n.checkNoMirror(); err != nil {
+	if err := n.mirror.checkNoMirror(); err != nil {
 		return err
 	}
 	if len(n.id.Seeds) == 0 {
@@ -84,7 +84,7 @@ func (n *Node) reincarnate() error {
 	}
 	n.log.Error("the node's metadata is missing; it is non-voting until it has copied the metadata from the other nodes", "dir", metaDir(n.cfg))
 	n.id.succeed(inc)
-	return n.amend(func(id *Identity) { id.succeed(inc) })
+	return n.stored.amend(func(id *Identity) { id.succeed(inc) })
 }
 
 // rememberSeeds keeps the addresses of the other root replicas in the identity: a node
@@ -94,7 +94,7 @@ func (n *Node) rememberSeeds() {
 	if len(seeds) == 0 || maps.Equal(seeds, n.id.Seeds) {
 		return
 	}
-	if err := n.amend(func(id *Identity) { id.Seeds = seeds }); err != nil {
+	if err := n.stored.amend(func(id *Identity) { id.Seeds = seeds }); err != nil {
 		n.log.Warn("cannot save the addresses of the root Raft group's replicas", "err", err)
 		return
 	}

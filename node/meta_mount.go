@@ -13,7 +13,7 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-func (n *Node) metaFS() vfs.FS { return cmp.Or(n.hostFS(), vfs.Default) }
+func (n *Node) metaFS() vfs.FS { return cmp.Or(n.mirror.hostFS(), vfs.Default) }
 
 // metaMounted reports whether DIR/meta is on another filesystem than DIR.
 func (n *Node) metaMounted() bool {
@@ -26,7 +26,7 @@ func (n *Node) rememberMount(mounted bool) {
 	if mounted == n.id.MetaMounted {
 		return
 	}
-	if err := n.amend(func(id *Identity) { id.MetaMounted = mounted }); err != nil {
+	if err := n.stored.amend(func(id *Identity) { id.MetaMounted = mounted }); err != nil {
 		n.log.Warn("cannot record whether the metadata directory is a mount point", "err", err)
 	}
 }
@@ -77,7 +77,7 @@ func (n *Node) resumeFormer() error {
 		return err
 	}
 	n.log.Info("the node's metadata is back", "dir", metaDir(n.cfg))
-	if err := n.amend(func(id *Identity) { id.Incarnation, id.Fresh, id.Former = former, false, nil }); err != nil {
+	if err := n.stored.amend(func(id *Identity) { id.Incarnation, id.Fresh, id.Former = former, false, nil }); err != nil {
 		return errors.Join(err, n.host.Close())
 	}
 	return nil

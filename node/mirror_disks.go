@@ -67,10 +67,10 @@ func disksOf(configured []config.Disk, cluster []byte) (disks []mirror.Disk, err
 }
 
 // markFailed sets [mirror.Disk.Failed] before any disk is open: for those that have a mark, or hang.
-func (n *Node) markFailed(disks []mirror.Disk) error {
+func (m *metaMirror) markFailed(disks []mirror.Disk) error {
 	for i, d := range disks {
 		s, unread := look(d.Path)
-		recorded, err := n.hasFailed(s.UUID)
+		recorded, err := m.stored.hasFailed(s.UUID)
 		if err != nil {
 			return err
 		}
@@ -80,16 +80,16 @@ func (n *Node) markFailed(disks []mirror.Disk) error {
 }
 
 // listDisks is disksOf for a running node. It reads no disk that hangs, and takes those from known.
-func (n *Node) listDisks(known []mirror.Disk) (disks []mirror.Disk, err error) {
-	for _, configured := range n.Disks() {
+func (m *metaMirror) listDisks(known []mirror.Disk) (disks []mirror.Disk, err error) {
+	for _, configured := range m.disks.configured() {
 		i := slices.IndexFunc(known, func(d mirror.Disk) bool { return d.Path == configured.Path })
-		if i >= 0 && n.mirror.Hung(configured.Path) {
+		if i >= 0 && m.fs.Hung(configured.Path) {
 			disks = append(disks, known[i])
 			continue
 		}
-		found, err := disksOf([]config.Disk{configured}, n.id.Cluster)
+		found, err := disksOf([]config.Disk{configured}, m.id.Cluster)
 		if err == nil {
-			found, err = n.admitted(found)
+			found, err = m.admitted(found)
 		}
 		if err != nil {
 			return nil, err
@@ -97,9 +97,9 @@ func (n *Node) listDisks(known []mirror.Disk) (disks []mirror.Disk, err error) {
 		disks = append(disks, found...)
 	}
 	for i, d := range disks {
-		disks[i].Failed = !n.data.Sound(d.Path)
+		disks[i].Failed = !m.disks.data.Sound(d.Path)
 	}
-	return n.mirror.MarkHung(disks), nil
+	return m.fs.MarkHung(disks), nil
 }
 
 // wouldAllowMirror reports whether the disks could hold a mirror if all of them worked.

@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/retry"
@@ -24,13 +23,6 @@ import (
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 )
-
-// voterLayout has the layout that revocations go by.
-type voterLayout struct {
-	atomic.Pointer[diskLayout]
-	recorded bool   // it is in the identity; after the start, only keepMirrored uses this
-	dirDrive uint64 // of the metadata, at the start; 0 if it is not known
-}
 
 // diskLayout is what a sole voter must know of the map before it opens or restores its log. It is
 // kept in the identity, of which the mirror has a copy. Disks go by UUID, as they may swap paths.
@@ -84,19 +76,19 @@ func layoutOf(view *root.View, node placement.NodeID, sound func(path string) bo
 }
 
 // diskRowAt returns the disk that belongs at a path, or nil. It reads no disk.
-func (n *Node) diskRowAt(path string) *pb.DiskRow {
-	paths := n.root.View().Node(n.id.Node).GetPaths()
+func (m *metaMirror) diskRowAt(path string) *pb.DiskRow {
+	paths := m.root.View().Node(m.id.Node).GetPaths()
 	i := slices.IndexFunc(paths, func(p *pb.DiskPath) bool { return p.Path == path })
 	if i < 0 {
 		return nil
 	}
-	return n.diskByUUID(paths[i].Uuid)
+	return m.diskByUUID(paths[i].Uuid)
 }
 
 // isLeaving reports whether the plan drains the disk that belongs at a path.
-func (n *Node) isLeaving(path string) bool {
-	d := n.diskRowAt(path)
-	return d != nil && root.Leaves(n.root.View().Plan(), n.id.Node, placement.DiskID(d.Id))
+func (m *metaMirror) isLeaving(path string) bool {
+	d := m.diskRowAt(path)
+	return d != nil && root.Leaves(m.root.View().Plan(), m.id.Node, placement.DiskID(d.Id))
 }
 
 // isDrained reports whether a disk is retired or leaving, and serves no slot. d may be nil.
@@ -113,45 +105,45 @@ func isDrained(view *root.View, d *pb.DiskRow, sound bool) bool {
 
 // recordLayout brings the identity up to date. Only then do revocations do without a drained disk.
 // Below cluster version 4 the map itself is the record; see readLayout.
-func (n *Node) recordLayout() error {
-	if !n.isReady() || !n.soleVoter() {
+func (m *metaMirror) recordLayout() error {
+	if !m.isReady() || !m.soleVoter() {
 		return nil
 	}
-	before := n.layout.Load()
-	now := layoutOf(n.root.View(), n.id.Node, n.data.Sound)
+	before := m.layout.Load()
+	now := layoutOf(m.root.View(), m.id.Node, m.disks.data.Sound)
 	for uuid := range before.Drained {
 		if now.Drained[uuid] == "" {
 			now.Returning = append(now.Returning, uuid)
 		}
 	}
-	durable := n.ClusterVersion() >= version.V4
-	if reflect.DeepEqual(before, now) && durable == n.layout.recorded {
+	durable := m.ClusterVersion() >= version.V4
+	if reflect.DeepEqual(before, now) && durable == m.layoutRecorded {
 		return nil
 	}
 	if durable {
-		n.mirror.SetDrained(before.unread(), now.drained())
-		if err := n.amend(func(id *Identity) { id.Layout = now }); err != nil {
+		m.fs.SetDrained(before.unread(), now.drained())
+		if err := m.stored.amend(func(id *Identity) { id.Layout = now }); err != nil {
 			return err
 		}
-		n.layout.recorded = true
+		m.layoutRecorded = true
 	}
-	n.useLayout(now)
+	m.useLayout(now)
 	return nil
 }
 
-func (n *Node) useLayout(l *diskLayout) {
-	n.mirror.SetDrained(l.unread(), l.drained())
-	n.layout.Store(l)
+func (m *metaMirror) useLayout(l *diskLayout) {
+	m.fs.SetDrained(l.unread(), l.drained())
+	m.layout.Store(l)
 }
 
 // unrecordedDrains returns the drained disks that the node cannot do without yet.
-func (n *Node) unrecordedDrains() (disks []uint32) {
-	if n.mirror == nil || !n.soleVoter() || n.ClusterVersion() < version.V4 {
+func (m *metaMirror) unrecordedDrains() (disks []uint32) {
+	if m.fs == nil || !m.soleVoter() || m.ClusterVersion() < version.V4 {
 		return nil
 	}
-	for uuid, path := range layoutOf(n.root.View(), n.id.Node, n.data.Sound).Drained {
-		if n.layout.Load().Drained[uuid] == "" {
-			disks = append(disks, n.diskRowAt(path).GetId())
+	for uuid, path := range layoutOf(m.root.View(), m.id.Node, m.disks.data.Sound).Drained {
+		if m.layout.Load().Drained[uuid] == "" {
+			disks = append(disks, m.diskRowAt(path).GetId())
 		}
 	}
 	return disks

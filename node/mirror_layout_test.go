@@ -25,7 +25,7 @@ func TestDrainedDiskCountsForNeitherStartNorRestore(t *testing.T) {
 	disks, err := disksOf(cfg.Disks, nil)
 	require.NoError(t, err)
 	layout := &diskLayout{Drained: map[string]string{disks[2].UUID: disks[2].Path}, Staying: []string{disks[0].UUID, disks[1].UUID}}
-	require.NoError(t, c.nodes[0].amend(func(id *Identity) { id.Layout = layout }))
+	require.NoError(t, c.nodes[0].stored.amend(func(id *Identity) { id.Layout = layout }))
 	c.stops[0]()
 	mountMirror := unmount(t, cfg.Disks[0].Path)
 	mountDrained := unmount(t, cfg.Disks[2].Path)
@@ -53,7 +53,7 @@ func TestDrainedDisksMayBeMissingInEveryVersion(t *testing.T) {
 			awaitMirror(t, n, true)
 			addDrainedDisk(t, n)
 			addDrainedDisk(t, n)
-			require.Empty(t, n.unrecordedDrains())
+			require.Empty(t, n.mirror.unrecordedDrains())
 			cfg := new(*c.cfgs[0])
 			cfg.Disks = n.Disks()
 			c.stops[0]()
@@ -141,12 +141,12 @@ func TestRestoreDoesWithoutADrainedDiskAndOneMore(t *testing.T) {
 
 func addDrainedDisk(t *testing.T, n *Node) (path string) {
 	path = t.TempDir()
-	before := len(n.layout.Load().Drained)
+	before := len(n.mirror.layout.Load().Drained)
 	id, err := n.AddDisk(t.Context(), n.ID(), config.Disk{Path: path, Bytes: 1 << 30, Class: "ssd"})
 	require.NoError(t, err)
 	last := n.Root().View().Plan()
 	drain := &pb.ApplyPlan{Plan: &pb.PlanRow{Number: last.GetNumber() + 1, Disks: append([]uint32{uint32(id)}, last.GetDisks()...)}}
 	require.NoError(t, n.Root().Propose(t.Context(), &pb.RootCommand{Cmd: &pb.RootCommand_ApplyPlan{ApplyPlan: drain}}, nil))
-	require.Eventually(t, func() bool { return len(n.layout.Load().Drained) > before }, time.Minute, 20*time.Millisecond)
+	require.Eventually(t, func() bool { return len(n.mirror.layout.Load().Drained) > before }, time.Minute, 20*time.Millisecond)
 	return path
 }

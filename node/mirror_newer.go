@@ -27,19 +27,19 @@ var (
 )
 
 // mirroredMeta returns the copy of DIR/meta in a mirror.
-func (n *Node) mirroredMeta(dir string) string {
-	return filepath.Join(dir, filepath.Base(metaDir(n.cfg)))
+func (m *metaMirror) mirroredMeta(dir string) string {
+	return filepath.Join(dir, filepath.Base(metaDir(m.cfg)))
 }
 
 // checkMirrorIsNotNewer refuses a directory that is older than the mirror that the pointers name.
-func (n *Node) checkMirrorIsNotNewer(disks []mirror.Disk) error {
+func (m *metaMirror) checkMirrorIsNotNewer(disks []mirror.Disk) error {
 	_, dir, err := mirror.Locate(disks)
 	if err != nil || dir == "" {
 		return err
 	}
-	incarnation := n.id.Incarnation
+	incarnation := m.id.Incarnation
 	lag, err := readDisk(mirror.DiskOf(dir), func() (raftgroup.MirrorLag, error) {
-		return raftgroup.CompareWithMirror(metaDir(n.cfg), n.mirroredMeta(dir), incarnation)
+		return raftgroup.CompareWithMirror(metaDir(m.cfg), m.mirroredMeta(dir), incarnation)
 	})
 	switch {
 	case errors.Is(err, errNoResponse): // it is compared when it is admitted
@@ -49,40 +49,40 @@ func (n *Node) checkMirrorIsNotNewer(disks []mirror.Disk) error {
 	case !lag.Old:
 		return lag.CatchUp()
 	}
-	return conflict("open metadata", fmt.Errorf("%s %w: its metadata mirror has later changes", n.cfg.Dir, errOutOfDate),
+	return conflict("open metadata", fmt.Errorf("%s %w: its metadata mirror has later changes", m.cfg.Dir, errOutOfDate),
 		"start the node with the directory that it last ran from; if that is lost, mount all disks and move "+
-			filepath.Join(n.cfg.Dir, identityFile)+" away to start from the metadata mirror")
+			filepath.Join(m.cfg.Dir, identityFile)+" away to start from the metadata mirror")
 }
 
 // admitAtStart runs before the log is opened, and so before it grows.
-func (n *Node) admitAtStart(disks []mirror.Disk) error {
-	length, err := raftgroup.LogLength(metaDir(n.cfg), n.id.Incarnation)
+func (m *metaMirror) admitAtStart(disks []mirror.Disk) error {
+	length, err := raftgroup.LogLength(metaDir(m.cfg), m.id.Incarnation)
 	if diskfs.Exhausted(err) {
 		return err
 	}
 	if err != nil { // the host reports a damaged log
 		length = 0
 	}
-	n.admissions, err = loadAdmissions(n.cfg.Dir, n.id.Incarnation, length)
+	m.admissions, err = loadAdmissions(m.cfg.Dir, m.id.Incarnation, length)
 	if err != nil {
 		return err
 	}
-	if _, err := n.admitted(disks); err != nil {
+	if _, err := m.admitted(disks); err != nil {
 		return err
 	}
-	create := length > 0 && len(n.id.Seeds) == 0 && version.Active(n.id.ClusterVersion) >= version.V4
-	if err := n.admissions.save(create); err != nil { // a full disk must not stop the start
-		n.log.Warn("cannot record which disks the node has started with", "err", err)
+	create := length > 0 && len(m.id.Seeds) == 0 && version.Active(m.id.ClusterVersion) >= version.V4
+	if err := m.admissions.save(create); err != nil { // a full disk must not stop the start
+		m.log.Warn("cannot record which disks the node has started with", "err", err)
 	}
 	return nil
 }
 
 // admitted admits the disks, and leaves out those that cannot be read.
-func (n *Node) admitted(disks []mirror.Disk) (passed []mirror.Disk, err error) {
+func (m *metaMirror) admitted(disks []mirror.Disk) (passed []mirror.Disk, err error) {
 	for _, d := range disks {
 		found, err := look(d.Path)
 		if err == nil {
-			err = n.admitDisk(d.Path, found.UUID)
+			err = m.admitDisk(d.Path, found.UUID)
 		}
 		switch {
 		case err == nil:
@@ -95,24 +95,24 @@ func (n *Node) admitted(disks []mirror.Disk) (passed []mirror.Disk, err error) {
 }
 
 // admitDisk fails unless the disk at a path knows of no change that the directory lacks.
-func (n *Node) admitDisk(path string, uuid [16]byte) error {
-	a := n.admissions
+func (m *metaMirror) admitDisk(path string, uuid [16]byte) error {
+	a := m.admissions
 	if a == nil {
 		return nil
 	}
-	hasLog := a.atStart > 0 || n.id.Fresh // the host reports one that is lost
+	hasLog := a.atStart > 0 || m.id.Fresh // the host reports one that is lost
 	if hasLog && !a.has(uuid) {
-		newer, err := readDisk(path, func() ([]string, error) { return n.newerOn(a, path, uuid) })
+		newer, err := readDisk(path, func() ([]string, error) { return m.newerOn(a, path, uuid) })
 		if err != nil {
 			return err
 		}
 		// Another goroutine may have admitted the disk meanwhile, and written to it.
 		if len(newer) > 0 && !a.has(uuid) {
-			return n.stopOutOfDate(newer)
+			return m.stopOutOfDate(newer)
 		}
 	}
 	if !a.has(uuid) {
-		if err := n.keepFormerMirrors(); err != nil {
+		if err := m.keepFormerMirrors(); err != nil {
 			return err
 		}
 	}
@@ -121,13 +121,13 @@ func (n *Node) admitDisk(path string, uuid [16]byte) error {
 }
 
 // newerOn returns the mirrors and the progress file of a disk that are ahead of the directory.
-func (n *Node) newerOn(a *admissions, path string, uuid [16]byte) (newer []string, err error) {
+func (m *metaMirror) newerOn(a *admissions, path string, uuid [16]byte) (newer []string, err error) {
 	dirs, err := mirror.Generations(path)
 	if diskfs.Transient(err) {
 		return nil, err
 	}
 	for _, dir := range dirs {
-		ahead, err := n.isAhead(a, dir, uuid)
+		ahead, err := m.isAhead(a, dir, uuid)
 		if diskfs.Transient(err) { // a damaged one is kept; see mirrorIsNewer
 			return nil, err
 		}
@@ -144,15 +144,15 @@ func (n *Node) newerOn(a *admissions, path string, uuid [16]byte) (newer []strin
 }
 
 // isAhead reports whether the mirror of an earlier process has a write that the directory lacks.
-func (n *Node) isAhead(a *admissions, dir string, uuid [16]byte) (bool, error) {
-	end, err := raftgroup.LogEnd(n.mirroredMeta(dir), a.incarnation)
+func (m *metaMirror) isAhead(a *admissions, dir string, uuid [16]byte) (bool, error) {
+	end, err := raftgroup.LogEnd(m.mirroredMeta(dir), a.incarnation)
 	if err != nil || end.Frame == 0 {
 		return false, err
 	}
 	if end.Frame > a.atStart {
 		return true, nil
 	}
-	has, err := raftgroup.LogHas(metaDir(n.cfg), end)
+	has, err := raftgroup.LogHas(metaDir(m.cfg), end)
 	switch {
 	case err == nil:
 		return !has, nil
@@ -166,8 +166,8 @@ func (n *Node) isAhead(a *admissions, dir string, uuid [16]byte) (bool, error) {
 
 // mirrorIsNewer is the test of [mirror.FS.Protect]. A mirror may have become readable since its
 // disk was admitted.
-func (n *Node) mirrorIsNewer(dir string) (bool, error) {
-	if n.isBookmarked(dir) {
+func (m *metaMirror) mirrorIsNewer(dir string) (bool, error) {
+	if m.isBookmarked(dir) {
 		return false, errNotCompared
 	}
 	found, err := look(mirror.DiskOf(dir))
@@ -175,38 +175,38 @@ func (n *Node) mirrorIsNewer(dir string) (bool, error) {
 		return false, err
 	}
 	// The mirror of a later restore has another log, and so no length to compare.
-	_, era, err := survivingDisks(&config.Config{Disks: []config.Disk{{Path: mirror.DiskOf(dir)}}}, n.id)
-	if err != nil || era > max(n.id.Era, store.Era(n.root.View().Cluster().Era)) {
+	_, era, err := survivingDisks(&config.Config{Disks: []config.Disk{{Path: mirror.DiskOf(dir)}}}, m.id)
+	if err != nil || era > max(m.id.Era, store.Era(m.root.View().Cluster().Era)) {
 		return false, errors.Join(errNotCompared, err)
 	}
-	ahead, err := n.isAhead(n.admissions, dir, found.UUID)
+	ahead, err := m.isAhead(m.admissions, dir, found.UUID)
 	if ahead {
-		return true, n.stopOutOfDate([]string{dir})
+		return true, m.stopOutOfDate([]string{dir})
 	}
-	if errors.Is(err, errNotCompared) && n.ClusterVersion() >= version.V4 { // the limit is on record
+	if errors.Is(err, errNotCompared) && m.ClusterVersion() >= version.V4 { // the limit is on record
 		return false, nil
 	}
 	return false, err
 }
 
 // stopOutOfDate has the node acknowledge no more changes and stop. It returns the reason.
-func (n *Node) stopOutOfDate(newer []string) error {
+func (m *metaMirror) stopOutOfDate(newer []string) error {
 	err := conflict("open metadata",
-		fmt.Errorf("%s %w: it lacks changes that are recorded in %s", n.cfg.Dir, errOutOfDate, strings.Join(newer, " and ")),
+		fmt.Errorf("%s %w: it lacks changes that are recorded in %s", m.cfg.Dir, errOutOfDate, strings.Join(newer, " and ")),
 		"start the node with the directory that it last ran from; if that is lost or damaged, keep all disks as they are, "+
 			`and follow "An old copy of the directory" in docs/operate/failures.md`)
-	n.fatal(err)
-	n.mirror.Halt(err)
+	m.fatal(err)
+	m.fs.Halt(err)
 	return err
 }
 
 // missingMirrorDisk fails while a disk that may have a newer mirror has not been seen since the start.
-func (n *Node) missingMirrorDisk() error {
-	if !n.mirroredBefore || !n.soleVoter() {
+func (m *metaMirror) missingMirrorDisk() error {
+	if !m.mirroredBefore || !m.soleVoter() {
 		return nil
 	}
-	for _, d := range n.Disks() {
-		if !n.admissions.hasPath(d.Path) && !isDrained(n.root.View(), n.diskRowAt(d.Path), n.data.Sound(d.Path)) {
+	for _, d := range m.disks.configured() {
+		if !m.admissions.hasPath(d.Path) && !isDrained(m.root.View(), m.diskRowAt(d.Path), m.disks.data.Sound(d.Path)) {
 			return fmt.Errorf("%s may have a newer metadata mirror, and has been missing since the start", d.Path)
 		}
 	}
@@ -215,6 +215,6 @@ func (n *Node) missingMirrorDisk() error {
 
 // mayBeOldCopy reports whether nothing vouches for the directory: a mirror may be away, and the
 // other disks have no progress files yet.
-func (n *Node) mayBeOldCopy() bool {
-	return n.ClusterVersion() < version.V4 && n.missingMirrorDisk() != nil
+func (m *metaMirror) mayBeOldCopy() bool {
+	return m.ClusterVersion() < version.V4 && m.missingMirrorDisk() != nil
 }

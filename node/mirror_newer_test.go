@@ -101,8 +101,8 @@ func TestNewerMirrorThatTurnsUpStopsTheNode(t *testing.T) {
 			n.kill() // the directory's log is now the longer one
 			n, err = openAlone(t, cfg)
 			require.NoError(t, err)
-			require.ErrorContains(t, n.missingMirrorDisk(), at)
-			require.Equal(t, v < version.V4, n.mayBeOldCopy())
+			require.ErrorContains(t, n.mirror.missingMirrorDisk(), at)
+			require.Equal(t, v < version.V4, n.mirror.mayBeOldCopy())
 
 			mount()
 			require.Eventually(t, func() bool { return len(n.stopped) > 0 }, time.Minute, 20*time.Millisecond)
@@ -133,11 +133,11 @@ func TestOlderMirrorThatTurnsUpIsDeleted(t *testing.T) {
 		_, err := os.Stat(dir)
 		return os.IsNotExist(err)
 	}, time.Minute, 20*time.Millisecond)
-	require.NoError(t, n.missingMirrorDisk())
+	require.NoError(t, n.mirror.missingMirrorDisk())
 	require.Empty(t, n.stopped)
 
 	require.NoError(t, os.WriteFile(filepath.Join(at, eraFile), []byte("1\n"), 0o600))
-	_, err = n.mirrorIsNewer(dir)
+	_, err = n.mirror.mirrorIsNewer(dir)
 	require.ErrorIs(t, err, errNotCompared, "that of a later restore is kept")
 }
 
@@ -195,7 +195,7 @@ func mirrorFirst(t *testing.T, n *Node) []config.Disk {
 	for _, d := range disks {
 		require.Eventually(t, func() bool { return hasPointer(mirror.Disk{Path: d.Path}) }, time.Minute, 20*time.Millisecond)
 	}
-	at, _ := n.mirror.Disk()
+	at, _ := n.mirror.fs.Disk()
 	i := slices.IndexFunc(disks, config.Disk{Path: at}.SamePath)
 	disks[0], disks[i] = disks[i], disks[0]
 	return disks
@@ -231,7 +231,7 @@ func TestRestoreSeesARevocationOnAnAddedDisk(t *testing.T) {
 	c := startOnDrives(t, 3, "a1")
 	cfg := *c.cfgs[0]
 	cfg.Disks = mirrorFirst(t, c.nodes[0])
-	require.NoError(t, c.nodes[0].amend(func(id *Identity) { id.AddedDisks = cfg.Disks[2:] }))
+	require.NoError(t, c.nodes[0].stored.amend(func(id *Identity) { id.AddedDisks = cfg.Disks[2:] }))
 	c.stops[0]()
 	require.NoError(t, mirror.Invalidate([]mirror.Disk{{Path: cfg.Disks[2].Path}}))
 	cfg.Dir = t.TempDir()

@@ -3,9 +3,14 @@ package node
 import (
 	"cmp"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/cairn-storage/cairn/internal/durable"
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/mirror"
@@ -22,14 +27,14 @@ const lostDisksHint = "mount the disks, and check that the node's user can read 
 
 // checkEnoughDisks refuses the start of a sole voter whose disks can neither show that the directory
 // is current nor revoke its mirror.
-func (n *Node) checkEnoughDisks(disks []mirror.Disk) error {
-	if n.id.NewDir {
+func (m *metaMirror) checkEnoughDisks(disks []mirror.Disk) error {
+	if m.id.NewDir {
 		return nil
 	}
-	missing := n.awaitedPaths(disks)
-	disks = n.layout.Load().undrained(disks)
-	alone := len(n.id.Seeds) == 0 && !n.layout.Load().HasPeers
-	notesProgress := version.Active(n.id.ClusterVersion) >= version.V4
+	missing := m.awaitedPaths(disks)
+	disks = m.layout.Load().undrained(disks)
+	alone := len(m.id.Seeds) == 0 && !m.layout.Load().HasPeers
+	notesProgress := version.Active(m.id.ClusterVersion) >= version.V4
 	switch {
 	case len(disks) == 0 && len(missing) == 1 && alone && notesProgress:
 	case len(disks) == 0 && len(missing) > 1:
@@ -38,22 +43,22 @@ func (n *Node) checkEnoughDisks(disks []mirror.Disk) error {
 		return nil
 	}
 	return conflict("open metadata",
-		fmt.Errorf("no disk of this node can be read at %s, so %s may be out of date, and new writes could be lost", strings.Join(missing, ", "), n.cfg.Dir),
+		fmt.Errorf("no disk of this node can be read at %s, so %s may be out of date, and new writes could be lost", strings.Join(missing, ", "), m.cfg.Dir),
 		lostDisksHint)
 }
 
-// invalidateMirror revokes the mirror of a sole voter.
-func (n *Node) invalidateMirror(disks []mirror.Disk) error {
-	if !n.soleVoter() {
+// invalidate revokes the mirror of a sole voter.
+func (m *metaMirror) invalidate(disks []mirror.Disk) error {
+	if !m.soleVoter() {
 		return mirror.Invalidate(disks)
 	}
-	total := len(n.layout.Load().undrained(disks)) + len(n.awaitedPaths(disks))
-	return mirror.InvalidateAmong(mirror.MarkDrained(disks, n.layout.Load().unread()), total)
+	total := len(m.layout.Load().undrained(disks)) + len(m.awaitedPaths(disks))
+	return mirror.InvalidateAmong(mirror.MarkDrained(disks, m.layout.Load().unread()), total)
 }
 
 // awaitedPaths returns the paths of the missing disks that count.
-func (n *Node) awaitedPaths(present []mirror.Disk) []string {
-	return n.layout.Load().awaited(mayReturn(n.cfg, missingPaths(n.Disks(), present)), present)
+func (m *metaMirror) awaitedPaths(present []mirror.Disk) []string {
+	return m.layout.Load().awaited(mayReturn(m.cfg, missingPaths(m.disks.configured(), present)), present)
 }
 
 // mayReturn leaves out the paths that are about to be formatted.
@@ -121,4 +126,47 @@ func missingPaths(configured []config.Disk, present []mirror.Disk) (paths []stri
 		}
 	}
 	return paths
+}
+
+// RestoreFromMirror fills the directory of a node that has lost it from the mirror on its data
+// disks. It reports whether there was one. The caller holds a [Reservation].
+func RestoreFromMirror(cfg *config.Config) (restored bool, err error) {
+	if _, err := LoadIdentity(cfg.Dir); !store.Is(err, store.KindNotFound) {
+		return false, nil
+	}
+	disks, err := disksOf(cfg.Disks, nil)
+	if err != nil {
+		return false, err
+	}
+	found, err := mirror.Find(disks)
+	if found == nil {
+		return false, err
+	}
+	id, err := parseIdentity(found.Identity, "the metadata mirror")
+	if err != nil {
+		return false, err
+	}
+	if cfg.Adopt(id.Name, id.Zone); id.Name != cfg.Name {
+		return false, conflict("start", fmt.Errorf("the disks belong to node %s, not to %s", id.Name, cfg.Name), "use that name, or other disks")
+	}
+	found, err = confirmMirror(cfg, id)
+	if found == nil {
+		return false, err
+	}
+	id, err = parseIdentity(found.Identity, "the metadata mirror")
+	if err != nil {
+		return false, err
+	}
+	// The record of an old copy would take the disks for newer than the mirror.
+	if err := os.RemoveAll(filepath.Join(cfg.Dir, mirrorRecordFile)); err != nil {
+		return false, err
+	}
+	if err := durable.MkdirAll(vfs.Default, cfg.Dir, 0o700); err != nil {
+		return false, err
+	}
+	if id.MirrorRestores, err = found.Restore(cfg.Dir, mirroredNames); err != nil {
+		return false, fmt.Errorf("restore %s from the metadata mirror: %w", cfg.Dir, err)
+	}
+	id.MetaMounted = false
+	return true, id.Save(cfg.Dir)
 }

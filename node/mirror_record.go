@@ -35,8 +35,6 @@ type admissions struct {
 	atStart     uint64       // the length of the log; 0 if there was none
 	limits      mirrorRecord // as of the start, when all disks count as away
 
-	keepingFormer sync.Mutex // held while the mirror from before a restore is looked for
-
 	saving sync.Mutex
 	saved  []byte // the file's contents
 

@@ -45,7 +45,7 @@ func startOnDrivesAt(t *testing.T, limit version.Cluster, disks int, names ...st
 func awaitMirror(t *testing.T, n *Node, want bool) {
 	t.Helper()
 	require.Eventually(t, func() bool {
-		mirrored, _ := n.mirrorState()
+		mirrored, _ := n.mirror.state()
 		return mirrored == want
 	}, time.Minute, 20*time.Millisecond)
 }
@@ -96,7 +96,7 @@ func TestAnOldCopyOfTheDirectoryLeavesTheMirrorAlone(t *testing.T) {
 	require.NoError(t, err)
 	disks, err := disksOf(cfg.Disks, nil)
 	require.NoError(t, err)
-	old := &Node{cfg: cfg, id: id}
+	old := &metaMirror{member: &member{cfg: cfg, id: id}}
 	err = old.checkMirrorIsNotNewer(disks)
 	require.ErrorContains(t, err, "has later changes")
 
@@ -135,13 +135,13 @@ func TestMirrorBeginsWhenADiskIsAdded(t *testing.T) {
 func TestMirrorLeavesADrainingDisk(t *testing.T) {
 	n := startOnDrives(t, 3, "a1").nodes[0]
 	awaitMirror(t, n, true)
-	before, _ := n.mirror.Disk()
+	before, _ := n.mirror.fs.Disk()
 	id, err := disk.Identify(before)
 	require.NoError(t, err)
 	drain := &pb.SetDisk{Disk: uint32(id.Disk), Admin: uint32(placement.DiskDraining), Reason: "it is old"}
 	require.NoError(t, n.Root().Propose(t.Context(), &pb.RootCommand{Cmd: &pb.RootCommand_SetDisk{SetDisk: drain}}, nil))
 	require.Eventually(t, func() bool {
-		at, _ := n.mirror.Disk()
+		at, _ := n.mirror.fs.Disk()
 		return at != "" && at != before
 	}, time.Minute, 20*time.Millisecond)
 }
@@ -150,15 +150,15 @@ func TestMirrorLeavesAHungDisk(t *testing.T) {
 	n := startOnDrives(t, 3, "a1").nodes[0]
 	await(t, n.Ready())
 	awaitMirror(t, n, true)
-	before, _ := n.mirror.Disk()
+	before, _ := n.mirror.fs.Disk()
 	disks, err := disksOf(n.Disks(), nil)
 	require.NoError(t, err)
 	found, err := mirror.Find(disks)
 	require.NoError(t, err)
 	pipe := filepath.Join(found.Dir(), "identity.new") // opening it waits for a reader
-	n.amending.Lock()
+	thaw := n.stored.freeze()
 	err = syscall.Mkfifo(pipe, 0o600)
-	n.amending.Unlock()
+	thaw()
 	require.NoError(t, err)
 	t.Cleanup(func() {
 		if reader, err := os.OpenFile(pipe, os.O_RDWR, 0); err == nil {
@@ -167,15 +167,15 @@ func TestMirrorLeavesAHungDisk(t *testing.T) {
 		}
 	})
 	amended := make(chan error, 1)
-	go func() { amended <- n.amend(func(*Identity) {}) }()
+	go func() { amended <- n.stored.amend(func(*Identity) {}) }()
 
 	require.Eventually(t, func() bool {
-		stalls := n.writeProbes.Load().stalls()
+		stalls := n.disks.writeProbes.Load().stalls()
 		return len(stalls) > 0 && stalls[0].Error == health.WaitsForMirror+before
 	}, time.Minute, 20*time.Millisecond)
 	require.NoError(t, <-amended)
 	require.Eventually(t, func() bool {
-		at, _ := n.mirror.Disk()
+		at, _ := n.mirror.fs.Disk()
 		return at != "" && at != before
 	}, time.Minute, 20*time.Millisecond)
 }
@@ -224,17 +224,17 @@ func TestMirrorAvoidsFailedDisks(t *testing.T) {
 	n := c.nodes[0]
 	await(t, n.Ready())
 	awaitMirror(t, n, true)
-	at, _ := n.mirror.Disk()
+	at, _ := n.mirror.fs.Disk()
 	require.NotEqual(t, first, at)
 
 	fail(at)
 	require.Eventually(t, func() bool {
-		mirrored, problem := n.mirrorState()
+		mirrored, problem := n.mirror.state()
 		return !mirrored && problem != ""
 	}, time.Minute, 20*time.Millisecond)
 	c.stops[0]()
 	c.start(0)
-	mirrored, problem := c.nodes[0].mirrorState()
+	mirrored, problem := c.nodes[0].mirror.state()
 	require.False(t, mirrored)
 	require.Contains(t, problem, "working disks")
 }

@@ -15,7 +15,6 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/capacity"
 	"github.com/cairn-storage/cairn/internal/killpoint"
-	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/backup"
 	"github.com/cairn-storage/cairn/node/blob"
 	"github.com/cairn-storage/cairn/node/clock"
@@ -26,7 +25,6 @@ import (
 	"github.com/cairn-storage/cairn/node/fill"
 	"github.com/cairn-storage/cairn/node/journal"
 	"github.com/cairn-storage/cairn/node/meta"
-	"github.com/cairn-storage/cairn/node/mirror"
 	"github.com/cairn-storage/cairn/node/peers"
 	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/node/raftgroup"
@@ -41,38 +39,22 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// Node is one running node.
+// Node is one running node. It starts and stops its parts; see "Parts" in the package's comment.
 type Node struct {
-	writeProbes atomic.Pointer[writeProbes] // nil until they are started
+	// The exported methods of these are the node's.
+	*member
+	*replicas
+	*certificates
+	*joining
 
-	cfg    *config.Config
-	id     *Identity
-	log    *slog.Logger
-	fabric fabric.Fabric
-	opts   Options
+	guard  *identityGuard
+	disks  *diskSet
+	mirror *metaMirror
 
-	clock      *clock.Clock
-	host       *raftgroup.Host
-	rootServer *root.Server
-	planner    *root.Planner
-	meta       *meta.Server
-	data       *data.Server
-	holders    *journal.Server
-	root       *root.Client
-	space      *space.Meter
-	paths      *diskPaths
-	witness    *witness
-	fence      *fence
-	addresses  *addressBook
-	mirror     *mirror.FS // nil unless the node may have the only copy of the metadata
-	rejections rejections
-
-	admissions       *admissions // nil if mirror is
-	mirroredBefore   bool        // a disk had a mirror's pointer at the start
-	layout           voterLayout // as recorded; after the start, only keepMirrored uses it
-	mirrorCannotMove atomic.Bool // its disk is leaving, and too few others stay
-
-	incarnation string // in hex
+	clock     *clock.Clock
+	planner   *root.Planner
+	space     *space.Meter
+	addresses *addressBook
 
 	// The parts below need the root and exist once ready is closed.
 	rows     *meta.Client
@@ -82,15 +64,10 @@ type Node struct {
 	filler   *fill.Filler
 	scrubber *scrub.Scrubber
 	worker   *worker.Worker
-	ready    chan struct{}
 
-	caGeneration   atomic.Uint32 // that the identity has
 	servicesReport atomic.Pointer[func(*pb.ReportReply)]
-	withAdded      atomic.Pointer[[]config.Disk] // see Disks
-	amending       sync.Mutex                    // held while the identity on disk changes
-	fallbacks      atomic.Pointer[[]uint32]      // fallback groups that the disks have shards of
+	fallbacks      atomic.Pointer[[]uint32] // fallback groups that the disks have shards of
 	started        time.Time
-	registered     chan struct{} // closed when the root knows this incarnation
 	// quorumLost is closed by noteQuorumLost, when the node is sure of its identity and the root
 	// group cannot register it.
 	quorumLost     chan struct{}
@@ -98,10 +75,7 @@ type Node struct {
 	waitingLog     rate.Sometimes
 	fencing        sync.Mutex // held while nodes are fenced
 	expelled       atomic.Bool
-	killed         atomic.Bool
 	cancel         context.CancelFunc
-	running        sync.WaitGroup
-	closers        []func() error
 
 	savedAccess atomic.Uint64 // the value of [root.View.AccessChanges] that is durable
 }
@@ -151,17 +125,27 @@ func Open(cfg *config.Config, opts Options) (*Node, error) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	n := &Node{
-		cfg: cfg, id: id, fabric: opts.Fabric, opts: opts, cancel: cancel,
-		log: opts.Logger.With("node", id.Name), started: time.Now(),
-		ready: make(chan struct{}), registered: make(chan struct{}), quorumLost: make(chan struct{}),
+		member: newMember(cfg, id, opts), replicas: &replicas{},
+		cancel: cancel, started: time.Now(), quorumLost: make(chan struct{}),
 		waitingLog: rate.Sometimes{Interval: 10 * time.Second},
 	}
-	n.caGeneration.Store(id.CAGeneration)
+	n.makeParts()
 	n.noteQuorumLost = sync.OnceFunc(func() { close(n.quorumLost) })
 	if err := n.open(ctx); err != nil {
 		return nil, errors.Join(err, n.Close())
 	}
 	return n, nil
+}
+
+// makeParts gives each part what it needs of the others.
+func (n *Node) makeParts() {
+	n.guard = &identityGuard{member: n.member, replicas: n.replicas}
+	n.disks = &diskSet{member: n.member, register: n.register, changed: func() { n.scrubber.Refresh() }}
+	n.mirror = &metaMirror{member: n.member, replicas: n.replicas, disks: n.disks}
+	n.disks.admit = n.mirror.admitDisk
+	n.certificates = &certificates{member: n.member, replicas: n.replicas, register: n.disks.reregister, contacts: n.contacts}
+	n.certificates.generation.Store(n.id.CAGeneration)
+	n.joining = &joining{member: n.member, certs: n.certificates, report: n.completeReport}
 }
 
 func (n *Node) open(ctx context.Context) error {
@@ -176,21 +160,22 @@ func (n *Node) open(ctx context.Context) error {
 		n.addresses.fromMap(peer, addr)
 	}
 	n.openClock()
-	for _, step := range []func() error{n.openMirror, n.openRaft, n.renewMirror} {
+	for _, step := range []func() error{n.mirror.open, n.openRaft, n.mirror.renew} {
 		if err := step(); err != nil {
 			return err
 		}
 	}
 	n.running.Go(func() { n.clock.Run(ctx) })
-	if err := n.openDisks(); err != nil {
+	if err := n.disks.open(); err != nil {
 		return err
 	}
 	n.onClose(backup.NewServer(n.fabric, n.Groups, n.opts.Killpoint).Close)
 	n.openSpace(ctx)
 	n.serveReport(ctx)
-	n.serveJoins()
-	n.guardIdentity(ctx)
-	rpc.IdentityRenew.Handle(n.fabric, n.serveRenewal)
+	n.joining.serveJoins()
+	rpc.IdentityPresence.Handle(n.fabric, n.servePresence)
+	n.guard.start(ctx)
+	rpc.IdentityRenew.Handle(n.fabric, n.certificates.serveRenewal)
 	n.serveRecovery(ctx)
 	n.running.Go(func() { n.followMap(ctx) })
 	n.running.Go(func() { n.saveAccess(ctx) })
@@ -198,13 +183,10 @@ func (n *Node) open(ctx context.Context) error {
 	n.running.Go(func() { n.balanceLeaders(ctx) })
 	n.running.Go(func() { n.begin(ctx) })
 	n.running.Go(func() { n.watchFallbacks(ctx) })
-	if n.mirror != nil {
-		n.running.Go(func() { n.keepMirrored(ctx) })
-		n.running.Go(func() { n.keepProgress(ctx) })
-	}
+	n.mirror.start(ctx)
 	if n.opts.Credentials != nil {
-		n.publishCA()
-		n.running.Go(func() { n.renewCertificates(ctx) })
+		n.certificates.publishCA()
+		n.running.Go(func() { n.certificates.renewCertificates(ctx) })
 		rpc.IdentityExchangeAddresses.Handle(n.fabric, n.serveAddresses)
 		n.running.Go(func() { n.searchPeers(ctx) })
 	}
@@ -250,13 +232,6 @@ func (n *Node) resumeGroups() error {
 	return nil
 }
 
-func (n *Node) openGroup(id uint32, members []raftgroup.Member) error {
-	if id == uint32(root.Group) {
-		return n.rootServer.Open(members)
-	}
-	return n.meta.Open(id, members)
-}
-
 // randomSession names commands by a random client number with the top bit set;
 // numbers given by the root have it clear.
 func randomSession() (*raftgroup.Session, error) {
@@ -264,16 +239,6 @@ func randomSession() (*raftgroup.Session, error) {
 	_, err := rand.Read(b[:])
 	return raftgroup.NewSession(binary.BigEndian.Uint64(b[:]) | 1<<63), err
 }
-
-func (n *Node) seeds() []placement.NodeID {
-	out := []placement.NodeID{n.id.Node}
-	for id := range n.id.Seeds {
-		out = append(out, id)
-	}
-	return out
-}
-
-func (n *Node) onClose(f func() error) { n.closers = append(n.closers, f) }
 
 // Kill stops the node as kill -9 stops a process: nothing is flushed, and the
 // next Open recovers. Cut the node off its fabric first.
@@ -320,7 +285,7 @@ func (n *Node) Recovery() recovery.Cluster {
 func (n *Node) Meta() *meta.Server { return n.meta }
 
 // Data returns the node's disks.
-func (n *Node) Data() *data.Server { return n.data }
+func (n *Node) Data() *data.Server { return n.disks.data }
 
 // Filler returns the node's filler, and Worker its background work; both are nil
 // until the node is ready.
@@ -355,23 +320,3 @@ func (n *Node) Peers() store.Peers { return n.peers }
 // Journals returns the write logs as services see them, on the holders of the whole
 // cluster. It may be used once the node is ready.
 func (n *Node) Journals() store.Journals { return n.logs }
-
-// register tells the root of this node and its disks, until it knows.
-func (n *Node) register(ctx context.Context) (*pb.RegisterReply, error) {
-	for {
-		reply := &pb.RegisterReply{}
-		err := n.root.Propose(ctx, &pb.RootCommand{Cmd: &pb.RootCommand_Register{
-			Register: &pb.RegisterNode{Node: n.row(), Disks: n.data.Rows()},
-		}}, reply)
-		if err == nil || ctx.Err() != nil || !retryable(err) {
-			return reply, err
-		}
-		n.noteQuorum(err)
-		n.logWaiting(err)
-		retry.Sleep(ctx, time.Second)
-	}
-}
-
-func retryable(err error) bool {
-	return store.Is(err, store.KindUnavailable) || store.Is(err, store.KindTimeout) || store.Is(err, store.KindMoved)
-}

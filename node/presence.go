@@ -22,8 +22,8 @@ const (
 )
 
 func (n *Node) servePresence(context.Context, fabric.Peer, *pb.Empty) (*pb.PresenceReply, error) {
-	reply := &pb.PresenceReply{Run: n.witness.run}
-	for id := range n.data.ByID() {
+	reply := &pb.PresenceReply{Run: n.guard.witness.run}
+	for id := range n.disks.data.ByID() {
 		reply.Disks = append(reply.Disks, uint32(id))
 	}
 	return reply, nil
@@ -32,43 +32,34 @@ func (n *Node) servePresence(context.Context, fabric.Peer, *pb.Empty) (*pb.Prese
 // presence asks who runs at the registered address of a node. Without an answer, maybeUp says
 // that the node may run all the same: its address does not refuse connections, and the root
 // group's leader heard it within the last ten seconds.
-func (n *Node) presence(ctx context.Context, id placement.NodeID) (answer *pb.PresenceReply, maybeUp bool) {
+func (m *member) presence(ctx context.Context, id placement.NodeID) (answer *pb.PresenceReply, maybeUp bool) {
 	ctx, cancel := context.WithTimeout(ctx, presenceTimeout)
 	defer cancel()
-	answer, err := rpc.IdentityPresence.Call(ctx, n.fabric, id, nil)
+	answer, err := rpc.IdentityPresence.Call(ctx, m.fabric, id, nil)
 	if err == nil {
 		return answer, true
 	}
 	if store.ReasonOf(err) == store.ReasonRefused {
 		return nil, false
 	}
-	live := n.root.Live()
+	live := m.root.Live()
 	state, _ := live.Node(id)
 	return nil, live.Age(time.Now()) < livenessValid && (state == root.Up || state == root.Suspect)
 }
 
 // checkDiskFree rejects a disk that its node has open: the one at hand is a copy, or is
 // attached to two hosts.
-func (n *Node) checkDiskFree(ctx context.Context, d *pb.DiskRow) error {
+func (m *member) checkDiskFree(ctx context.Context, d *pb.DiskRow) error {
 	owner := placement.NodeID(d.Node)
-	if n.root.View().Node(owner).GetRemoved() {
+	if m.root.View().Node(owner).GetRemoved() {
 		return nil // no node takes its calls any more
 	}
-	answer, maybeUp := n.presence(ctx, owner)
-	switch name := n.root.View().Node(owner).GetName(); {
+	answer, maybeUp := m.presence(ctx, owner)
+	switch name := m.root.View().Node(owner).GetName(); {
 	case slices.Contains(answer.GetDisks(), d.Id):
 		return fmt.Errorf("disk %d is in use by node %s, which is up", d.Id, name)
-	case answer == nil && (maybeUp || n.root.Live().Age(time.Now()) > livenessValid):
+	case answer == nil && (maybeUp || m.root.Live().Age(time.Now()) > livenessValid):
 		return fmt.Errorf("disk %d belongs to node %s, which is not known to be down", d.Id, name)
 	}
 	return nil
-}
-
-func (n *Node) isRegistered() bool {
-	select {
-	case <-n.registered:
-		return true
-	default:
-		return false
-	}
 }

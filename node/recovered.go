@@ -24,7 +24,7 @@ const savedKeysFile = "saved-keys"
 // serveRecovery lets the node take part in recoveries, and follows up on them and on restores.
 func (n *Node) serveRecovery(ctx context.Context) {
 	recovery.Survivor{
-		Fabric: n.fabric, Root: n.root, MaxVersion: n.KnownVersions().Max, Groups: n.Groups, GiveUp: n.giveUp, Era: n.recordedEra,
+		Fabric: n.fabric, Root: n.root, MaxVersion: n.KnownVersions().Max, Groups: n.Groups, GiveUp: n.giveUp, Era: n.stored.recordedEra,
 		Machines: n.opts.Machines, Journals: journal.NewClient(n.fabric, n.root.View(), n.root.Live()),
 		SavedKeys: root.ServeSavedKeys(n.root, n.rootServer, filepath.Join(n.cfg.Dir, savedKeysFile)),
 	}.Serve()
@@ -43,14 +43,6 @@ func (id *Identity) beginEra(era store.Era) {
 	if era != 0 && version.Active(id.ClusterVersion) < version.V4 {
 		id.ClusterVersion, id.ClusterRelease = uint32(version.V4), version.Release
 	}
-}
-
-func (n *Node) recordedEra() (store.Era, error) {
-	id, err := LoadIdentity(n.cfg.Dir)
-	if err != nil {
-		return 0, err
-	}
-	return id.Era, nil
 }
 
 // followGenerations does what each new generation asks of a running node.
@@ -75,8 +67,8 @@ func (n *Node) followGenerations(ctx context.Context) error {
 // recordEra marks the node and its disks as a restore does, so that no later restore or recovery
 // uses the generation again.
 func (n *Node) recordEra(era store.Era) {
-	if recorded, err := n.recordedEra(); err != nil || recorded < era {
-		if err := n.amend(func(id *Identity) { id.beginEra(era) }); err != nil {
+	if recorded, err := n.stored.recordedEra(); err != nil || recorded < era {
+		if err := n.stored.amend(func(id *Identity) { id.beginEra(era) }); err != nil {
 			n.log.Warn("cannot record the generation", "err", err)
 			return // disks that are ahead of the directory would keep it from starting
 		}
@@ -96,7 +88,7 @@ func (n *Node) recordEra(era store.Era) {
 func (n *Node) registerAgain(ctx context.Context) error {
 	view := n.root.View()
 	complete := view.Node(n.id.Node) != nil
-	for id := range n.data.ByID() {
+	for id := range n.disks.data.ByID() {
 		complete = complete && view.Disk(id) != nil
 	}
 	if complete {
@@ -105,11 +97,7 @@ func (n *Node) registerAgain(ctx context.Context) error {
 	if err := n.reclaimNumber(ctx); err != nil {
 		return err
 	}
-	if err := n.paths.lock(ctx); err != nil {
-		return err
-	}
-	defer n.paths.unlock()
-	return n.registerDisks(ctx)
+	return n.disks.reregister(ctx)
 }
 
 // reclaimNumber registers a node under its own number if it joined in entries that a recovery lost.

@@ -27,8 +27,8 @@ type rejections struct {
 }
 
 // AuditTo calls recorder with each attempt that this node rejects, including those since it started.
-func (n *Node) AuditTo(ctx context.Context, recorder func(context.Context, Rejection)) {
-	q := &n.rejections
+func (m *member) AuditTo(ctx context.Context, recorder func(context.Context, Rejection)) {
+	q := &m.rejections
 	q.mu.Lock()
 	waiting := q.waiting
 	q.recorder, q.waiting = recorder, nil
@@ -39,9 +39,9 @@ func (n *Node) AuditTo(ctx context.Context, recorder func(context.Context, Rejec
 }
 
 // reject logs and audits an attempt.
-func (n *Node) reject(ctx context.Context, r Rejection) {
-	n.log.Warn("rejected", "action", r.Action, "claims", r.Node, "addr", r.Addr, "err", r.Err)
-	q := &n.rejections
+func (m *member) reject(ctx context.Context, r Rejection) {
+	m.log.Warn("rejected", "action", r.Action, "claims", r.Node, "addr", r.Addr, "err", r.Err)
+	q := &m.rejections
 	q.mu.Lock()
 	recorder := q.recorder
 	if recorder == nil && len(q.waiting) < maxUnaudited {

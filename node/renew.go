@@ -23,22 +23,22 @@ const (
 )
 
 // renewCertificates replaces the node's certificate whenever that is due; see [pki.Credentials.Due].
-func (n *Node) renewCertificates(ctx context.Context) {
-	rpc.IdentityRenewLapsed.HandleOpen(n.opts.Fabric, n.serveLapsedRenewal)
-	creds, failures := n.opts.Credentials, rate.Sometimes{Interval: renewPause}
+func (c *certificates) renewCertificates(ctx context.Context) {
+	rpc.IdentityRenewLapsed.HandleOpen(c.opts.Fabric, c.serveLapsedRenewal)
+	creds, failures := c.opts.Credentials, rate.Sometimes{Interval: renewPause}
 	var next time.Time
 	for ; ctx.Err() == nil; retry.Sleep(ctx, renewInterval) {
-		if err := n.followCA(ctx); err != nil && ctx.Err() == nil {
-			n.log.Warn("cannot follow the rotation of the CA yet", "err", err)
+		if err := c.followCA(ctx); err != nil && ctx.Err() == nil {
+			c.log.Warn("cannot follow the rotation of the CA yet", "err", err)
 		}
-		now := n.opts.Clock()
+		now := c.opts.Clock()
 		if !creds.Lapsed(now) && (!creds.Due(now) || time.Now().Before(next)) {
 			continue
 		}
-		if err := n.renew(ctx); err != nil && ctx.Err() == nil {
+		if err := c.renew(ctx); err != nil && ctx.Err() == nil {
 			next = time.Now().Add(renewPause)
 			failures.Do(func() {
-				n.log.Error("the node's certificate was not renewed yet; check the clocks and start the other nodes",
+				c.log.Error("the node's certificate was not renewed yet; check the clocks and start the other nodes",
 					"valid_from", creds.NotBefore(), "expires", creds.NotAfter(), "err", err)
 			})
 		}
@@ -47,7 +47,7 @@ func (n *Node) renewCertificates(ctx context.Context) {
 
 // renew makes a key pair and signs it. A node that has no cluster map, and so no key of the CA,
 // asks another. A crash before the result is written leaves the old certificate, to be renewed again.
-func (n *Node) renew(ctx context.Context) error {
+func (c *certificates) renew(ctx context.Context) error {
 	key, keyPEM, err := pki.NewKey()
 	if err != nil {
 		return err
@@ -56,29 +56,29 @@ func (n *Node) renew(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	cert, err := n.sign(n.root.View().Cluster(), n.id.Node, public)
-	if store.Is(err, store.KindUnavailable) && n.opts.Credentials.Lapsed(n.opts.Clock()) {
-		cert, err = n.askLapsedRenewal(ctx, public)
+	cert, err := c.sign(c.root.View().Cluster(), c.id.Node, public)
+	if store.Is(err, store.KindUnavailable) && c.opts.Credentials.Lapsed(c.opts.Clock()) {
+		cert, err = c.askLapsedRenewal(ctx, public)
 	}
 	if err != nil {
 		return err
 	}
-	if err := n.opts.Credentials.Replace(cert, keyPEM); err != nil {
+	if err := c.opts.Credentials.Replace(cert, keyPEM); err != nil {
 		return err
 	}
-	err = n.amend(func(id *Identity) { id.Cert, id.Key = string(cert), string(keyPEM) })
+	err = c.stored.amend(func(id *Identity) { id.Cert, id.Key = string(cert), string(keyPEM) })
 	if err != nil {
 		return err
 	}
-	n.log.Info("the node's certificate was renewed", "expires", n.opts.Credentials.NotAfter())
+	c.log.Info("the node's certificate was renewed", "expires", c.opts.Credentials.NotAfter())
 	return nil
 }
 
 // systemTime returns the time by which the node's connections check certificates. It differs from
 // the cluster time if the clock is wrong, or if it was corrected while the node was cut off.
-func (n *Node) systemTime() time.Time {
-	if c := n.opts.Credentials; c != nil {
-		return c.Now()
+func (c *certificates) systemTime() time.Time {
+	if creds := c.opts.Credentials; creds != nil {
+		return creds.Now()
 	}
 	return time.Now()
 }
@@ -86,9 +86,9 @@ func (n *Node) systemTime() time.Time {
 // Credentials returns what clients know this node by. Nodes of one process have no
 // connections that need any, so these are made anew then. It may be called once the node
 // is ready.
-func (n *Node) Credentials() (*pki.Credentials, error) {
-	if n.opts.Credentials != nil {
-		return n.opts.Credentials, nil
+func (c *certificates) Credentials() (*pki.Credentials, error) {
+	if c.opts.Credentials != nil {
+		return c.opts.Credentials, nil
 	}
 	key, keyPEM, err := pki.NewKey()
 	if err != nil {
@@ -98,24 +98,24 @@ func (n *Node) Credentials() (*pki.Credentials, error) {
 	if err != nil {
 		return nil, err
 	}
-	cert, err := n.sign(n.root.View().Cluster(), n.id.Node, public)
+	cert, err := c.sign(c.root.View().Cluster(), c.id.Node, public)
 	if err != nil {
 		return nil, err
 	}
-	return pki.NewCredentials([]byte(n.id.CACert), cert, keyPEM, n.opts.Clock)
+	return pki.NewCredentials([]byte(c.id.CACert), cert, keyPEM, c.opts.Clock)
 }
 
 // serveRenewal signs the caller's key for the node that its connection proved it
 // to be. A node that is not in the map gets nothing.
-func (n *Node) serveRenewal(_ context.Context, from fabric.Peer, r *pb.RenewRequest) (*pb.RenewReply, error) {
-	return n.renewalFor(from.Node, r.PublicKey)
+func (c *certificates) serveRenewal(_ context.Context, from fabric.Peer, r *pb.RenewRequest) (*pb.RenewReply, error) {
+	return c.renewalFor(from.Node, r.PublicKey)
 }
 
-func (n *Node) renewalFor(node placement.NodeID, public []byte) (*pb.RenewReply, error) {
-	if n.root.View().Node(node) == nil {
+func (c *certificates) renewalFor(node placement.NodeID, public []byte) (*pb.RenewReply, error) {
+	if c.root.View().Node(node) == nil {
 		return nil, store.Errorf(store.KindDenied, "renew certificate", "node %d is not in the map", node)
 	}
-	cert, err := n.sign(n.root.View().Cluster(), node, public)
+	cert, err := c.sign(c.root.View().Cluster(), node, public)
 	if err != nil {
 		return nil, err
 	}
@@ -123,12 +123,12 @@ func (n *Node) renewalFor(node placement.NodeID, public []byte) (*pb.RenewReply,
 }
 
 // sign makes a node's certificate with the CA's key, which any member can unseal.
-func (n *Node) sign(cluster *pb.ClusterRow, id placement.NodeID, public []byte) ([]byte, error) {
-	ca, err := n.signer(cluster)
+func (c *certificates) sign(cluster *pb.ClusterRow, id placement.NodeID, public []byte) ([]byte, error) {
+	ca, err := c.signer(cluster)
 	if err != nil {
 		return nil, err
 	}
-	cert, err := ca.SignNode(id, public, n.opts.Clock(), n.systemTime())
+	cert, err := ca.SignNode(id, public, c.opts.Clock(), c.systemTime())
 	if err != nil {
 		return nil, store.Errorf(store.KindInvalid, "sign certificate", "%w", err)
 	}

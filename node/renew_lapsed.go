@@ -13,18 +13,18 @@ import (
 )
 
 // askLapsedRenewal has one other node, chosen at random, sign a public key.
-func (n *Node) askLapsedRenewal(ctx context.Context, public []byte) (cert []byte, err error) {
-	addrs := n.contacts(ctx, true)
+func (c *certificates) askLapsedRenewal(ctx context.Context, public []byte) (cert []byte, err error) {
+	addrs := c.contacts(ctx, true)
 	if len(addrs) == 0 {
 		return nil, errors.New("the node has no cluster map yet, and knows no other node")
 	}
 	request := &pb.RenewRequest{PublicKey: public}
-	if request.LapsedCert, request.Signature, err = n.opts.Credentials.SignRenewal(public); err != nil {
+	if request.LapsedCert, request.Signature, err = c.opts.Credentials.SignRenewal(public); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
-	addr, anonymous := addrs[rand.IntN(len(addrs))], n.opts.Credentials.AnyMemberTLS()
+	addr, anonymous := addrs[rand.IntN(len(addrs))], c.opts.Credentials.AnyMemberTLS()
 	anonymous.GetClientCertificate = nil
 	reply, err := rpc.IdentityRenewLapsed.CallAddr(ctx, addr, anonymous, request)
 	if err != nil {
@@ -33,13 +33,13 @@ func (n *Node) askLapsedRenewal(ctx context.Context, public []byte) (cert []byte
 	return reply.NodeCert, nil
 }
 
-func (n *Node) serveLapsedRenewal(_ context.Context, _ fabric.Peer, r *pb.RenewRequest) (*pb.RenewReply, error) {
-	node, err := n.opts.Credentials.VerifyRenewal(r.PublicKey, r.LapsedCert, r.Signature)
+func (c *certificates) serveLapsedRenewal(_ context.Context, _ fabric.Peer, r *pb.RenewRequest) (*pb.RenewReply, error) {
+	node, err := c.opts.Credentials.VerifyRenewal(r.PublicKey, r.LapsedCert, r.Signature)
 	if err != nil {
 		return nil, store.Errorf(store.KindDenied, "renew certificate", "%w", err)
 	}
-	if n.fence.blocks(node) {
-		return nil, n.fence.removedError(node)
+	if c.fence.blocks(node) {
+		return nil, c.fence.removedError(node)
 	}
-	return n.renewalFor(node, r.PublicKey)
+	return c.renewalFor(node, r.PublicKey)
 }

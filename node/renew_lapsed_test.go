@@ -45,7 +45,7 @@ func awaitValid(t *testing.T, cfg *config.Config) {
 func TestAllNodesStartWithLapsedCertificates(t *testing.T) {
 	t.Parallel()
 	c := startProcesses(t, "a1", "b1", "c1")
-	ca, err := c.nodes[0].signer(c.nodes[0].root.View().Cluster())
+	ca, err := c.nodes[0].certificates.signer(c.nodes[0].root.View().Cluster())
 	require.NoError(t, err)
 	for i, shift := range []time.Duration{300 * day, -400 * day, 300 * day} {
 		c.stops[i]()
@@ -65,7 +65,7 @@ func TestAllNodesStartWithLapsedCertificates(t *testing.T) {
 func TestOnlyTheHolderOfALapsedCertificateRenewsIt(t *testing.T) {
 	t.Parallel()
 	c := startProcesses(t, "a1")
-	own, err := c.nodes[0].signer(c.nodes[0].root.View().Cluster())
+	own, err := c.nodes[0].certificates.signer(c.nodes[0].root.View().Cluster())
 	require.NoError(t, err)
 	foreign, err := pki.NewCA(time.Now())
 	require.NoError(t, err)
@@ -77,7 +77,7 @@ func TestOnlyTheHolderOfALapsedCertificateRenewsIt(t *testing.T) {
 		r.LapsedCert, r.Signature, err = creds.SignRenewal(r.PublicKey)
 		require.NoError(t, err)
 		change(r)
-		_, err = c.nodes[0].serveLapsedRenewal(t.Context(), fabric.Peer{}, r)
+		_, err = c.nodes[0].certificates.serveLapsedRenewal(t.Context(), fabric.Peer{}, r)
 		return err
 	}
 	unchanged := func(*pb.RenewRequest) {}

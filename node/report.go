@@ -8,6 +8,7 @@ import (
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/fill"
 	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/node/scrub"
 	"github.com/cairn-storage/cairn/node/worker"
@@ -20,17 +21,11 @@ func (n *Node) serveReport(ctx context.Context) {
 	server := health.Serve(n.fabric, health.Source{
 		Node: n.id.Node, Build: Version, Started: n.started, Clock: n.clock,
 		Incarnation: n.id.Incarnation, Stalls: n.startWriteProbes(ctx).stalls,
-		Host: n.host, Groups: n.Groups, Disks: n.data.ByID, Journal: n.holders.Stats, View: n.root.View(),
-		Owed: n.owed, Mirror: n.mirrorState, Uncompared: n.uncompared,
+		Host: n.host, Groups: n.Groups, Disks: n.disks.data.ByID, Journal: n.disks.holders.Stats, View: n.root.View(),
+		Owed: n.owed, Mirror: n.mirror.state, Uncompared: n.uncompared,
 		Complete: func(r *pb.ReportReply) {
 			r.SplitFrom = n.fence.givenUp.splitFrom()
-			if err := n.missingMirrorDisk(); err != nil && n.isReady() {
-				r.CollectionHeld = err.Error()
-			}
-			if n.ClusterVersion() >= version.V4 {
-				r.MetaDrive = n.layout.dirDrive
-			}
-			r.UnrecordedDrains = n.unrecordedDrains()
+			n.mirror.report(r)
 			n.completeReport(r)
 		},
 		Scrub: func(d placement.DiskID) *pb.ScrubReport {
@@ -64,7 +59,7 @@ func (n *Node) serveReport(ctx context.Context) {
 
 // uncompared returns the placement groups in which a disk may be an old image that lacks shards without knowing it.
 func (n *Node) uncompared(d *disk.Disk) (groups []uint32, all bool) {
-	if n.ClusterVersion() < version.V4 || n.data.IsNew(d) {
+	if n.ClusterVersion() < version.V4 || n.disks.data.IsNew(d) {
 		return nil, false
 	}
 	if !n.isReady() {
@@ -81,23 +76,71 @@ func (n *Node) owed() map[raftgroup.GroupID]worker.GroupStats {
 	return n.worker.Stats()
 }
 
-// Groups returns the node's replicas, that of the root group first.
-func (n *Node) Groups() []*raftgroup.Group {
-	groups := n.meta.Groups()
-	if g := n.rootServer.Raft(); g != nil {
-		groups = append([]*raftgroup.Group{g}, groups...)
-	}
-	return groups
-}
-
-func (n *Node) isReady() bool {
-	select {
-	case <-n.ready:
-		return true
-	default:
-		return false
-	}
-}
-
 // Fabric returns the node's connection to the others.
 func (n *Node) Fabric() fabric.Fabric { return n.fabric }
+
+// heartbeat describes the node, once it is registered.
+func (n *Node) heartbeat() *pb.HeartbeatRequest {
+	select {
+	case <-n.registered:
+	default:
+		return nil
+	}
+	beats := n.disks.data.Beats()
+	n.disks.holders.Tell(beats)
+	if probes := n.disks.writeProbes.Load(); probes != nil {
+		probes.noteReadOnly(beats)
+	}
+	r := &pb.HeartbeatRequest{Node: uint32(n.id.Node), Incarnation: n.id.Incarnation[:], Disks: beats}
+	for _, g := range n.Groups() {
+		if !g.IsLeader() {
+			continue
+		}
+		led := &pb.LedGroup{Group: uint32(g.ID()), Term: g.Stats().Term}
+		for _, m := range g.Members() {
+			if m.Voter {
+				led.Voters = append(led.Voters, uint32(m.Node))
+			}
+		}
+		r.Led = append(r.Led, led)
+	}
+	if blocked := n.disks.paths.blocked.Load(); blocked != nil {
+		r.BlockedDisks = *blocked
+	}
+	if used := n.fallbacks.Load(); used != nil {
+		r.UsedFallbacks = *used
+	}
+	if n.isReady() {
+		r.Slowdown = n.blobs.Slowdown()
+		if began, ok := n.blobs.OldestRead(); ok {
+			r.OldestReadMs = began.UnixMilli()
+		}
+	}
+	return r
+}
+
+// AddToReport has f complete each of the node's reports with what only its services know.
+// Call it from one goroutine. Each function runs after those that were added before.
+func (n *Node) AddToReport(f func(*pb.ReportReply)) {
+	all := f
+	if earlier := n.servicesReport.Load(); earlier != nil {
+		all = func(r *pb.ReportReply) {
+			(*earlier)(r)
+			f(r)
+		}
+	}
+	n.servicesReport.Store(&all)
+}
+
+func (n *Node) completeReport(r *pb.ReportReply) {
+	r.CertificateStart, r.CertificateExpiry = map[string]int64{}, map[string]int64{}
+	if start, end, err := pki.Dates(n.CA()); err == nil {
+		r.CertificateStart["ca"], r.CertificateExpiry["ca"] = start.Unix(), end.Unix()
+	}
+	if c := n.opts.Credentials; c != nil {
+		r.CertificateStart["node"], r.CertificateExpiry["node"] = c.NotBefore().Unix(), c.NotAfter().Unix()
+	}
+	if f := n.servicesReport.Load(); f != nil {
+		(*f)(r)
+	}
+}

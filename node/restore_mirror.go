@@ -99,14 +99,14 @@ func bookmarksIn(dir string) (bookmarks []mirror.Bookmark, err error) {
 
 // keepFormerMirrors runs before a disk gets a new pointer. A copy that fails is repeated at the
 // next start, and its mirror is kept until then.
-func (n *Node) keepFormerMirrors() error {
-	n.admissions.keepingFormer.Lock()
-	defer n.admissions.keepingFormer.Unlock()
-	bookmarks, err := bookmarksIn(n.cfg.Dir)
+func (m *metaMirror) keepFormerMirrors() error {
+	m.keepingFormer.Lock()
+	defer m.keepingFormer.Unlock()
+	bookmarks, err := bookmarksIn(m.cfg.Dir)
 	if len(bookmarks) == 0 {
 		return err
 	}
-	disks, err := disksOf(n.Disks(), n.id.Cluster)
+	disks, err := disksOf(m.disks.configured(), m.id.Cluster)
 	if err != nil {
 		return err
 	}
@@ -115,16 +115,16 @@ func (n *Node) keepFormerMirrors() error {
 			return fmt.Errorf("update %s (remove it to go on without the mirror from before the restore): %w", bookmark, err)
 		}
 		// A copy that is slow or hangs goes on by itself.
-		_, err := readDisk(string(bookmark), func() (bool, error) { return copyBookmarked(bookmark, disks, n.id.Era) })
+		_, err := readDisk(string(bookmark), func() (bool, error) { return copyBookmarked(bookmark, disks, m.id.Era) })
 		if err != nil {
-			n.log.Warn("the metadata mirror from before the restore is not copied yet", "err", err)
+			m.log.Warn("the metadata mirror from before the restore is not copied yet", "err", err)
 		}
 	}
 	return nil
 }
 
 // isBookmarked reports whether the mirror in a folder may have yet to be copied.
-func (n *Node) isBookmarked(dir string) bool {
-	bookmarks, err := bookmarksIn(n.cfg.Dir)
+func (m *metaMirror) isBookmarked(dir string) bool {
+	bookmarks, err := bookmarksIn(m.cfg.Dir)
 	return err != nil || slices.ContainsFunc(bookmarks, func(b mirror.Bookmark) bool { return b.MayName(dir) })
 }

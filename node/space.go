@@ -28,7 +28,7 @@ func (n *Node) openSpace(ctx context.Context) {
 		defer compactions.Wait()
 		for retry.Sleep(ctx, reclaimInterval); ctx.Err() == nil; retry.Sleep(ctx, reclaimInterval) {
 			n.protectMetadata(metaFS)
-			for _, d := range n.data.Disks() {
+			for _, d := range n.disks.data.Disks() {
 				if d.Space().Compactable > 0 {
 					// A failure is logged by the disk's regular maintenance, and shown in its report.
 					compactions.Go(func() { _ = d.Reclaim(ctx) })
@@ -41,7 +41,7 @@ func (n *Node) openSpace(ctx context.Context) {
 // protectMetadata makes disks on the metadata's filesystem stop before the metadata is
 // full: shards must not take the room that commands need.
 func (n *Node) protectMetadata(metaFS uint64) {
-	for _, d := range n.data.Disks() {
+	for _, d := range n.disks.data.Disks() {
 		if metaFS != 0 && d.Filesystem() == metaFS {
 			d.LeaveFree(int64(n.host.MinFree()))
 		}
@@ -53,7 +53,7 @@ func (n *Node) spaceReport() *space.Report {
 	if n.isReady() {
 		r.Queued = n.worker.Reclaimable() // before the disks, or freed bytes could be missing from both
 	}
-	for id, d := range n.data.ByID() {
+	for id, d := range n.disks.data.ByID() {
 		if d.Failed() == nil {
 			r.Disks = append(r.Disks, space.Disk{ID: id, Space: d.Space()})
 		}

@@ -117,7 +117,7 @@ func (n *Node) watchRestoredDisks(ctx context.Context) error {
 	var checked map[placement.DiskID]*disk.Disk
 	hung := retry.Exponential(time.Second, time.Hour)
 	for retry.Sleep(ctx, pathInterval) == nil {
-		open := n.data.ByID()
+		open := n.disks.data.ByID()
 		if maps.Equal(open, checked) {
 			continue
 		}

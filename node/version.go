@@ -18,8 +18,8 @@ func (n *Node) KnownVersions() version.Range {
 }
 
 // ClusterVersion returns the latest version that the node has seen active, also in earlier runs.
-func (n *Node) ClusterVersion() version.Cluster {
-	return max(version.Active(n.id.ClusterVersion), n.root.View().Version())
+func (m *member) ClusterVersion() version.Cluster {
+	return max(version.Active(m.id.ClusterVersion), m.root.View().Version())
 }
 
 // openVersion runs before any stored state is opened. It rejects a binary that does not fit the
@@ -28,7 +28,7 @@ func (n *Node) openVersion() error {
 	if err := n.KnownVersions().Check(Version, version.Active(n.id.ClusterVersion), n.id.ClusterRelease); err != nil || n.id.Format == identityFormat {
 		return err
 	}
-	if err := n.amend(func(*Identity) {}); err != nil {
+	if err := n.stored.amend(func(*Identity) {}); err != nil {
 		n.log.Warn("cannot update the format of the identity", "err", err) // a full disk must not stop the start
 	}
 	return nil
@@ -42,7 +42,7 @@ func (n *Node) followVersion(saved *version.Cluster) {
 	if active <= *saved {
 		return
 	}
-	if err := n.amend(func(id *Identity) { id.ClusterVersion, id.ClusterRelease = uint32(active), row.Release }); err != nil {
+	if err := n.stored.amend(func(id *Identity) { id.ClusterVersion, id.ClusterRelease = uint32(active), row.Release }); err != nil {
 		n.log.Warn("cannot save the cluster version", "err", err)
 	} else {
 		*saved = active

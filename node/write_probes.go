@@ -36,14 +36,14 @@ type diskProbe struct {
 
 // startWriteProbes starts probes that run until ctx ends.
 func (n *Node) startWriteProbes(ctx context.Context) *writeProbes {
-	p := &writeProbes{meta: writeprobe.ForMetadata(n.metaFS(), metaDir(n.cfg)), mirror: n.mirror, disks: map[*disk.Disk]diskProbe{}}
+	p := &writeProbes{meta: writeprobe.ForMetadata(n.metaFS(), metaDir(n.cfg)), mirror: n.mirror.fs, disks: map[*disk.Disk]diskProbe{}}
 	n.running.Go(func() { p.meta.Run(ctx) })
 	n.running.Go(func() {
 		for retry.Sleep(ctx, writeprobe.Interval) == nil {
-			p.follow(ctx, n.data, &n.running)
+			p.follow(ctx, n.disks.data, &n.running)
 		}
 	})
-	n.writeProbes.Store(p)
+	n.disks.writeProbes.Store(p)
 	return p
 }
 

@@ -52,7 +52,7 @@ func (n *Node) newWriter(ctx context.Context) (uint32, error) {
 	if err != nil {
 		return 0, err
 	}
-	if err := n.amend(func(id *Identity) { id.Writer, id.SpareWriters = w.Writer, spareWriters }); err != nil {
+	if err := n.stored.amend(func(id *Identity) { id.Writer, id.SpareWriters = w.Writer, spareWriters }); err != nil {
 		n.log.Warn("cannot save new spare writer numbers", "err", err) // a full disk must not stop the start
 	}
 	return w.Writer, nil
@@ -60,7 +60,7 @@ func (n *Node) newWriter(ctx context.Context) (uint32, error) {
 
 // spareWriter durably takes the next spare number. It returns 0 if there is none.
 func (n *Node) spareWriter() (w uint32, err error) {
-	err = n.amend(func(id *Identity) {
+	err = n.stored.amend(func(id *Identity) {
 		if id.SpareWriters > 0 && len(id.Former) == 0 {
 			id.Writer, id.SpareWriters = id.Writer+1, id.SpareWriters-1
 			w = id.Writer

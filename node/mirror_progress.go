@@ -68,14 +68,14 @@ type progressNote struct {
 }
 
 // keepProgress notes the length of the log until ctx ends, and once more then.
-func (n *Node) keepProgress(ctx context.Context) {
+func (m *metaMirror) keepProgress(ctx context.Context) {
 	var notes map[*disk.Disk]*progressNote
 	for ; ctx.Err() == nil; retry.Sleep(ctx, progressInterval) {
-		notes = n.noteProgress(notes)
+		notes = m.noteProgress(notes)
 	}
 	awaitNotes(notes)
-	if !n.killed.Load() {
-		awaitNotes(n.noteProgress(notes))
+	if !m.killed.Load() {
+		awaitNotes(m.noteProgress(notes))
 	}
 }
 
@@ -88,14 +88,14 @@ func awaitNotes(notes map[*disk.Disk]*progressNote) {
 }
 
 // noteProgress begins a write on each disk that is behind and has none under way.
-func (n *Node) noteProgress(before map[*disk.Disk]*progressNote) map[*disk.Disk]*progressNote {
-	length := n.host.LogLength()
-	disks := n.data.Disks() // before the record is saved, so that it lists them all
-	wanted := n.soleVoter() && n.ClusterVersion() >= version.V4
-	if err := n.admissions.save(wanted); err != nil || !wanted {
+func (m *metaMirror) noteProgress(before map[*disk.Disk]*progressNote) map[*disk.Disk]*progressNote {
+	length := m.replicas.host.LogLength()
+	disks := m.disks.data.Disks() // before the record is saved, so that it lists them all
+	wanted := m.soleVoter() && m.ClusterVersion() >= version.V4
+	if err := m.admissions.save(wanted); err != nil || !wanted {
 		return before // the probes report a directory that takes no writes
 	}
-	name := progressName(n.admissions.incarnation)
+	name := progressName(m.admissions.incarnation)
 	notes := map[*disk.Disk]*progressNote{}
 	for _, d := range disks {
 		if last := before[d]; last != nil && (!isClosed(last.done) || last.length >= length) {
