@@ -61,7 +61,7 @@ func (p *Plan) compareMirror(f *health.Facts, row *pb.PlanRow) {
 		}
 		delete(drives, report.MetaDrive)
 		if len(drives) < 2 {
-			p.lose("the metadata, whose mirror needs disks on two other devices", placement.Margin{After: noNodes, Disks: 1}, placement.Margin{After: noNodes}, dataWords)
+			p.lose("the metadata (its mirror needs disks on two other devices)", placement.Margin{After: noNodes, Disks: 1}, placement.Margin{After: noNodes}, dataWords)
 		}
 	}
 }
