@@ -123,7 +123,7 @@ func (s *Supervisor) Run(ctx context.Context) (int, error) {
 		began := time.Now()
 		end, err := s.runWorker(ctx)
 		switch {
-		case end.stopped, err != nil && s.kept == nil:
+		case end.stopped, err != nil && (s.kept == nil || ctx.Err() != nil):
 			return 0, err
 		case err != nil: // memory may be short for a moment
 			end = outcome{code: -1, how: err.Error()}

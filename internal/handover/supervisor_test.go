@@ -125,3 +125,21 @@ func TestSupervisorAsksItsCaller(t *testing.T) {
 	require.ErrorIs(t, err, stopped)
 	require.Equal(t, "123", states)
 }
+
+func TestSupervisorEndsWhileNoWorkerCanStart(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	s := Supervisor{
+		Log:     slog.New(slog.DiscardHandler),
+		Command: func() *exec.Cmd { return exec.Command("/nonexistent") },
+		Stop:    func(*os.Process, <-chan struct{}) error { return nil },
+		Restart: func(int) (bool, error) {
+			require.NoError(t, ctx.Err())
+			cancel()
+			return true, nil
+		},
+		kept: &Checkpoint{},
+	}
+	_, err := s.Run(ctx)
+	require.ErrorIs(t, err, os.ErrNotExist)
+}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"text/tabwriter"
@@ -43,10 +44,10 @@ overwrites the data in that export.`,
 				env.Admin = api.Client
 			}
 			r, err := o.Run(c.Context(), env)
-			if err != nil {
+			if r == nil {
 				return err
 			}
-			return g.printBench(r)
+			return errors.Join(g.printBench(r), err) // err is of the cleanup
 		},
 	}
 	f := c.Flags()

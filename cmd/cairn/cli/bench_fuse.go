@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 
@@ -78,10 +79,10 @@ func (g *global) benchMounts(ctx context.Context, run func(context.Context, suit
 		return err
 	}
 	r, err := run(ctx, suite.Env{Admin: api.Client, AdminFlag: g.admin, Progress: g.err})
-	if err != nil {
+	if r == nil {
 		return err
 	}
-	return g.printBench(r)
+	return errors.Join(g.printBench(r), err) // err is of the cleanup
 }
 
 func newBenchLoopbackCommand(g *global) *cobra.Command {

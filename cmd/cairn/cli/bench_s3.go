@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -49,10 +50,10 @@ credentials file in the cluster's directory.`,
 				return err
 			}
 			r, err := o.Run(c.Context(), suite.Env{Admin: api.Client, S3: s3, Progress: g.err})
-			if err != nil {
+			if r == nil {
 				return err
 			}
-			return g.printBench(r)
+			return errors.Join(g.printBench(r), err) // err is of the cleanup
 		},
 	}
 	f := c.Flags()
@@ -87,10 +88,10 @@ SSE-S3, and print the servers' CPU time for both. The cluster must run with
 				return err
 			}
 			costs, err := suite.Encryption(c.Context(), env, rounds)
-			if err != nil {
+			if costs == nil {
 				return err
 			}
-			return g.showEncryptionCosts(costs)
+			return errors.Join(g.showEncryptionCosts(costs), err) // err is of the cleanup
 		},
 	}
 	c.Flags().StringVar(&endpoint, "endpoint", "", "S3 endpoint (default $AWS_ENDPOINT_URL, then the cluster's)")
@@ -130,10 +131,10 @@ rejected transfers and the servers' peak memory.`,
 				return err
 			}
 			r, err := suite.Slow(c.Context(), env, transfers, duration)
-			if err != nil {
+			if r == nil {
 				return err
 			}
-			return writeEither(g, r, renderSlow(r))
+			return errors.Join(writeEither(g, r, renderSlow(r)), err) // err is of the cleanup
 		},
 	}
 	c.Flags().StringVar(&endpoint, "endpoint", "", "S3 endpoint (default $AWS_ENDPOINT_URL, then the cluster's)")
