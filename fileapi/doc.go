@@ -12,6 +12,7 @@
 //
 //	mountd      the processes of `cairn mount`: start, crash recovery and upgrade
 //	fusefs      translates between the kernel's FUSE protocol and a filesystem
+//	vfs         the interface of such a filesystem, for any protocol
 //	mount       the client of a shared filesystem: caches, leases, locks and write buffers
 //	crypt       encryption of file contents
 //	diskcache   a read cache of blobs on a local disk

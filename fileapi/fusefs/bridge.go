@@ -7,6 +7,7 @@ import (
 
 	"github.com/cairn-storage/cairn/fileapi/guard"
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/vfs"
 )
 
 // bridge answers the kernel's requests. What it does not answer is ENOSYS, which the
@@ -14,13 +15,13 @@ import (
 // and access(2) is decided by the kernel.
 type bridge struct {
 	fuse.RawFileSystem
-	fs    Filesystem
-	locks Locks // nil: they are the kernel's
+	fs    vfs.Filesystem
+	locks vfs.Locks // nil: they are the kernel's
 	root  machine.Ino
 	// grant is what the mount may do.
 	grant   guard.Grant
 	pages   pages
-	dirs    *follower // nil if the filesystem has [Numbering]
+	dirs    *follower // nil if the filesystem has [vfs.Numbering]
 	log     *slog.Logger
 	open    handles
 	running running
@@ -59,7 +60,7 @@ func (b *bridge) Forget(node, times uint64) {
 	if b.dirs != nil {
 		b.dirs.forget(node, times)
 	}
-	if f, ok := b.fs.(Numbering); ok {
+	if f, ok := b.fs.(vfs.Numbering); ok {
 		f.Forget(b.inode(node), times)
 	}
 }

@@ -1,4 +1,4 @@
-// Package fusefs puts a [Filesystem] before the Linux kernel through FUSE. It is
+// Package fusefs puts a [vfs.Filesystem] before the Linux kernel through FUSE. It is
 // thin: it translates requests, errors and locks, and keeps little more than which files
 // are open. Node ids are inode numbers, except for directories that another host has
 // moved: see directories.go and follow.go.
@@ -7,10 +7,10 @@
 //
 // A request for an inode that is gone is answered with ESTALE, never with ENOENT:
 // the kernel then walks the path again, and finds what has taken the place. Errors
-// become errnos in one table, errno.go.
+// become errnos in one table, [vfs.Errno].
 //
 // The kernel asks for entries each time. It believes attributes as long as
-// [Inodes.Fresh] says, but only those it asked for by themselves: those that come with an
+// [vfs.Inodes.Fresh] says, but only those it asked for by themselves: those that come with an
 // entry may be of an inode that it does not have yet, and cannot be told to forget. An answer
 // that is on its way while the kernel is told so counts for nothing, which it sees to itself. Who
 // has asked goes on with the pages that are there, so the kernel is only ever told to forget what
@@ -45,7 +45,7 @@
 // a circle of such locks is refused with EDEADLK too. RELEASE arrives after close(2) has returned, when
 // another open file may have the same lock owner: see holders.go. Before a lock is granted the kernel
 // drops the file's pages, and before one is given up it writes the dirty ones: see lockpages.go.
-// A filesystem without [Locks] leaves them to the kernel.
+// A filesystem without [vfs.Locks] leaves them to the kernel.
 //
 // # Limits
 //

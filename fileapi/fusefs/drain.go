@@ -14,7 +14,7 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// Buffering is what a [Filesystem] has whose changes may be committed after their calls returned.
+// Buffering is what a [vfs.Filesystem] has whose changes may be committed after their calls returned.
 // The methods are those of [mount.FS].
 type Buffering interface {
 	SyncDir(ctx context.Context, dir machine.Ino) error

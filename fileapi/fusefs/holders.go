@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/vfs"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -19,7 +20,7 @@ import (
 // A release therefore unlocks all of the owner's bytes except those granted through other open files.
 // No lock request of that owner runs at the same time.
 type holders struct {
-	locks Locks
+	locks vfs.Locks
 
 	mu     sync.Mutex
 	inodes map[machine.Ino]*lockedInode

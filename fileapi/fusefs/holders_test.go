@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/vfs"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -113,7 +114,7 @@ func TestLateReleaseWhileTheNextFileWaits(t *testing.T) {
 
 // slowUnlocks holds unlocks back until the channel is closed.
 type slowUnlocks struct {
-	Locks
+	vfs.Locks
 	proceed chan struct{}
 }
 

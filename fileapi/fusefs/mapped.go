@@ -15,7 +15,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/mount"
 )
 
-// Mappable is a [Filesystem] that commits a file before it gives it a new name, and needs the changes
+// Mappable is a [vfs.Filesystem] that commits a file before it gives it a new name, and needs the changes
 // in mappings for that. Its methods call write for each file that may have some.
 type Mappable interface {
 	BeforeRename(ctx context.Context, x *machine.Rename, write func(machine.Ino)) error

@@ -25,7 +25,7 @@ import (
 // This host's writes through the page cache need none of that. See padding.go for reads and writes,
 // readers.go for how readers are held back, and shrink.go for how a size is lowered.
 
-// Shared is a [Filesystem] whose files other hosts change in place. Its attributes have the version of
+// Shared is a [vfs.Filesystem] whose files other hosts change in place. Its attributes have the version of
 // a file's data.
 type Shared interface {
 	// OnlyWrittenHere reports whether nothing but writes to this filesystem's open files lies between

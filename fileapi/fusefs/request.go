@@ -9,6 +9,7 @@ import (
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/fileapi/mount"
+	"github.com/cairn-storage/cairn/fileapi/vfs"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -81,7 +82,7 @@ func (b *bridge) status(h *fuse.InHeader, err error) fuse.Status {
 	if err == nil {
 		return fuse.OK
 	}
-	e := errno(err)
+	e := vfs.Errno(err)
 	if e == syscall.EIO {
 		b.log.Error("request failed", "inode", b.inode(h.NodeId), "pid", h.Pid, "err", err)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/cairn-storage/cairn/fileapi/guard"
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/vfs"
 	"github.com/cairn-storage/cairn/internal/handover"
 )
 
@@ -67,7 +68,7 @@ const capabilities = fuse.CAP_ATOMIC_O_TRUNC | fuse.CAP_HANDLE_KILLPRIV_V2 | fus
 // only they see the files. What is left of a mount whose process has died is taken away;
 // another mount there is [store.KindExists], and anything else in the directory
 // [store.KindNotEmpty].
-func Mount(dir string, fs Filesystem, o Options) (*Server, error) {
+func Mount(dir string, fs vfs.Filesystem, o Options) (*Server, error) {
 	dir, err := resolve(dir)
 	if err != nil {
 		return nil, cannot(dir, err, "create the directory: `mkdir -p "+dir+"`")
@@ -104,13 +105,13 @@ func Mount(dir string, fs Filesystem, o Options) (*Server, error) {
 }
 
 // newServer returns a server that is paused. It takes over the device, also if it fails.
-func newServer(dir string, fs Filesystem, o *Options, device *os.File) (*Server, error) {
+func newServer(dir string, fs vfs.Filesystem, o *Options, device *os.File) (*Server, error) {
 	b := &bridge{
 		RawFileSystem: fuse.NewDefaultRawFileSystem(), fs: fs, root: cmp.Or(o.Root, o.Grant.Root, machine.Root), grant: o.Grant,
 		log: cmp.Or(o.Logger, slog.Default()),
 	}
 	b.open.ledger = o.Ledger
-	b.locks, _ = fs.(Locks)
+	b.locks, _ = fs.(vfs.Locks)
 	b.open.holders = holders{locks: b.locks, inodes: make(map[machine.Ino]*lockedInode)}
 	kernel, err := newConnection(b, device, b.protocol(o))
 	if err != nil {
@@ -124,7 +125,7 @@ func newServer(dir string, fs Filesystem, o *Options, device *os.File) (*Server,
 		dev, _ := deviceOf(dir)
 		return dev
 	})
-	if _, ok := fs.(Numbering); !ok {
+	if _, ok := fs.(vfs.Numbering); !ok {
 		b.dirs = newFollower(b, dir, newDirectories(o.Ledger, kernel.cached))
 	}
 	fs.OnChange(kernel.forget(b))
@@ -169,7 +170,7 @@ func (b *bridge) protocol(o *Options) *fuse.MountOptions {
 	if !local {
 		extra &^= fuse.CAP_POSIX_ACL // it would have the kernel check permissions
 	}
-	if _, ok := b.fs.(Numbering); !ok {
+	if _, ok := b.fs.(vfs.Numbering); !ok {
 		extra |= fuse.CAP_EXPORT_SUPPORT // a number leads to its inode as long as that is there
 	}
 	return &fuse.MountOptions{

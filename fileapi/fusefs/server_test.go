@@ -13,12 +13,13 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/vfs"
 	"github.com/cairn-storage/cairn/store"
 )
 
 // served mounts a filesystem for a test. Whatever the test leaves behind, even a call that
 // nobody answers, ends: a minute after its begin, the kernel gives all of them up.
-func served(t *testing.T, fs Filesystem) *Server {
+func served(t *testing.T, fs vfs.Filesystem) *Server {
 	if _, err := os.Stat(device); err != nil {
 		t.Skip("no " + device)
 	}
@@ -39,7 +40,7 @@ func served(t *testing.T, fs Filesystem) *Server {
 	return s
 }
 
-func mounted(t *testing.T, fs Filesystem) string { return served(t, fs).dir }
+func mounted(t *testing.T, fs vfs.Filesystem) string { return served(t, fs).dir }
 
 // superuser skips a test of what only the superuser may do.
 func superuser(t *testing.T) {
@@ -63,7 +64,7 @@ func TestPosix(t *testing.T) {
 	// replaced all the time is always found at the second attempt.
 	delete(posixtest.All, "FcntlFlockLocksFile")
 	delete(posixtest.All, "OpenSymlinkRace")
-	for on, fs := range map[string]Filesystem{"rows": newRows(t), "engine": newEngines(t, 1)[0]} {
+	for on, fs := range map[string]vfs.Filesystem{"rows": newRows(t), "engine": newEngines(t, 1)[0]} {
 		dir := mounted(t, fs)
 		for name, test := range posixtest.All {
 			t.Run(on+"/"+name, func(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/fileapi/mount"
+	"github.com/cairn-storage/cairn/fileapi/vfs"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -77,7 +78,7 @@ func (s *Server) Device() *os.File { return s.kernel.device }
 // Adopt returns a mount of which another process was the server, on the directory that [Find] says.
 // It is paused, and to be resumed by one process only. The options must be those of the mount.
 // A file that is nil fails with EIO.
-func Adopt(dir string, fs Filesystem, o Options, st *State, files []mount.File, device *os.File) (*Server, error) {
+func Adopt(dir string, fs vfs.Filesystem, o Options, st *State, files []mount.File, device *os.File) (*Server, error) {
 	s, err := newServer(dir, fs, &o, device)
 	if err != nil {
 		return nil, cannot(dir, err, "")

@@ -10,7 +10,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/mount"
 )
 
-// Unnamed is implemented by a [Filesystem] that supports O_TMPFILE.
+// Unnamed is implemented by a [vfs.Filesystem] that supports O_TMPFILE.
 type Unnamed interface {
 	CreateUnnamed(ctx context.Context, x *machine.MakeUnnamed, flags uint32) (*machine.Attr, mount.File, error)
 }

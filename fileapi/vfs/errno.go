@@ -1,4 +1,4 @@
-package fusefs
+package vfs
 
 import (
 	"syscall"
@@ -54,7 +54,8 @@ var kinds = map[store.ErrKind]syscall.Errno{
 	store.KindTooLarge: syscall.EFBIG,
 }
 
-func errno(err error) syscall.Errno {
+// Errno returns the POSIX error for an error of a [Filesystem].
+func Errno(err error) syscall.Errno {
 	if e, ok := reasons[store.ReasonOf(err)]; ok {
 		return e
 	}

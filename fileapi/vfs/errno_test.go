@@ -1,4 +1,4 @@
-package fusefs
+package vfs
 
 import (
 	"context"
@@ -41,6 +41,6 @@ func TestErrorsWithoutAReason(t *testing.T) {
 		store.Errorf(store.KindCorrupt, "read", "a row"):        syscall.EIO,
 		store.Errorf(store.KindTimeout, "write", "no majority"): syscall.EIO,
 	} {
-		require.Equal(t, want, errno(err), "%v", err)
+		require.Equal(t, want, Errno(err), "%v", err)
 	}
 }
