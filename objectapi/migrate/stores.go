@@ -54,16 +54,20 @@ func (m *Migration) findFirstHost(records map[string]wire.Record, theirs map[str
 
 // movedAlong reports whether b is the bucket of the record r although its versions have changed:
 // another bucket has proven the store at its new address, and b has kept its creation time. A MinIO
-// with another start time may be a clone.
+// with another start time may be a clone. Once b has left its first address, any other may be a stale
+// store that it has left.
 func (m *Migration) movedAlong(r wire.Record, b *bucket) bool {
 	sameBucket := r.Bucket == b.name && r.Created != "" && r.Created == b.record.Created
-	return sameBucket && !r.Newcomer && m.fromHere(r) && m.doubtSince(r, m.server) == ""
+	firstMove := r.Host == m.firstHost && m.Host != m.firstHost
+	return sameBucket && firstMove && !r.Newcomer && m.fromHere(r) && m.doubtSince(r, m.server) == ""
 }
 
 // identifyStore decides whether the source is the store that earlier runs found at its address. One
 // bucket that is still the same proves it, unless it was first copied while that was in question.
+// The user vouches for it by adopting a copy from that address, or a new bucket.
 func (m *Migration) identifyStore(records map[string]wire.Record, theirs map[string]string) {
-	var proven, replaced, vanished bool
+	proven := slices.ContainsFunc(m.buckets, func(b *bucket) bool { return b.adopted && !b.exists && b.refused == nil })
+	var replaced, vanished bool
 	for name, r := range records {
 		if !m.fromHere(r) {
 			continue

@@ -143,3 +143,27 @@ func TestAChangedBucketMovesOnlyWithAProvenStore(t *testing.T) {
 	require.Error(t, c.migrate(t, "a@3 b@2", Config{Host: "new"}).buckets[0].refused)
 	require.NoError(t, c.migrate(t, "a@1 b@2", Config{Host: "new"}).buckets[0].refused)
 }
+
+func TestAChangedBucketDoesNotMoveBackToAStaleStore(t *testing.T) {
+	for _, stale := range []string{"old", "new", "alias"} {
+		c := sketch{}
+		for _, host := range []string{"old", "new", "newer"} {
+			c.migrate(t, "a@1 b@2", Config{Host: host})
+		}
+		c["a"] = sketchedBucket{"written since", c["a"].record}
+		for _, buckets := range []string{"a@1", "a@1 b@2", "a@1 b@2"} {
+			require.ErrorContains(t, c.migrate(t, buckets, Config{Host: stale}).buckets[0].refused, "--adopt a")
+		}
+		require.NoError(t, c.migrate(t, "a@1", Config{Host: stale, Adopt: []string{"a"}}).buckets[0].refused)
+	}
+}
+
+func TestAdoptingANewBucketVouchesForItsStore(t *testing.T) {
+	c := sketch{}
+	c.migrate(t, "a@1", Config{Host: "h"})
+	for _, adopt := range [][]string{{"b"}, nil} {
+		m := c.migrate(t, "b@2", Config{Host: "h", Buckets: []string{"b"}, Adopt: adopt})
+		require.False(t, m.OtherSource())
+		require.Empty(t, m.Neighbors())
+	}
+}
