@@ -200,6 +200,7 @@ func (c *call) remove(e *entity) {
 // move gives an entity another path and name ("": the same) and saves it. The caller must be
 // allowed the operation under the new ARN too.
 func (c *call) move(e *entity, path, name string) error {
+	c.ledger.noteDeletion(e) // imports look for it under its old name
 	e.Path, e.Name = cmp.Or(path, e.Path), cmp.Or(name, e.Name)
 	if err := c.authorize(e.ARN(c.accountID, e.kind.word), c.keysOf(e)); err != nil {
 		return err

@@ -120,7 +120,8 @@ func (m *importer) put(k *kind, name string, count *int, fill func(*call, *entit
 	var e *entity
 	var changed bool
 	err := m.transact(func(c *call) (err error) {
-		if e, err = m.open(c, k, m.names[k.word+"/"+name]); err != nil {
+		e, err = m.open(c, k, name)
+		if err != nil {
 			return err
 		}
 		changed, err = m.refill(c, e, fill)
@@ -160,10 +161,11 @@ func (m *importer) put(k *kind, name string, count *int, fill func(*call, *entit
 }
 
 // open returns the entity from an earlier import, or a draft.
-func (m *importer) open(c *call, k *kind, name string) (*entity, error) {
+func (m *importer) open(c *call, k *kind, sourceName string) (*entity, error) {
+	name := m.names[k.word+"/"+sourceName]
 	switch e := c.named(k, name); {
-	case e == nil && k == users && m.KeepEdits && c.ledger.wasDeleted(m.Path, name):
-		return nil, notImported(fmt.Sprintf("it was deleted in the cluster; to get it back, first run `aws iam create-user --path %s --user-name %s`", m.Path, name))
+	case e == nil && k == users && m.KeepEdits && m.userWasDeleted(c, sourceName):
+		return nil, notImported(fmt.Sprintf("it was deleted or renamed in the cluster; to get it back, first run `aws iam create-user --path %s --user-name %s`", m.Path, name))
 	case e == nil && c.ledger.Counts[k.row]+m.drafts[k] >= c.limit(k):
 		return nil, notImported(fmt.Sprintf("the account has reached its limit of %d", c.limit(k)))
 	case e == nil:

@@ -27,3 +27,8 @@ func (l *ledger) noteDeletion(e *entity) {
 func (l *ledger) wasDeleted(path, name string) bool {
 	return slices.Contains(l.Deleted, tombstone(path, name))
 }
+
+// userWasDeleted looks for both names that a user may have had, since the choice depends on who else exists.
+func (m *importer) userWasDeleted(c *call, sourceName string) bool {
+	return c.ledger.wasDeleted(m.Path, sourceName) || c.ledger.wasDeleted(m.Path, m.mappedName(users, sourceName))
+}

@@ -51,16 +51,24 @@ func (m *importer) chooseNames(c *call) error {
 	return nil
 }
 
-func (m *importer) chooseName(k *kind, name string, taken map[string]*entity) string {
-	longest := 128
+func longestName(k *kind) int {
 	if k == users {
-		longest = 64
+		return 64
 	}
+	return 128
+}
+
+// mappedName returns the name of an entity that cannot have its own.
+func (m *importer) mappedName(k *kind, name string) string {
 	sum := sha256.Sum256([]byte(m.Path + name))
-	mapped := fmt.Sprintf("%.*s-%x", longest-9, notInName.ReplaceAllString(name, "_"), sum[:4])
+	return fmt.Sprintf("%.*s-%x", longestName(k)-9, notInName.ReplaceAllString(name, "_"), sum[:4])
+}
+
+func (m *importer) chooseName(k *kind, name string, taken map[string]*entity) string {
+	mapped := m.mappedName(k, name)
 	holder := taken[strings.ToLower(name)]
 	switch {
-	case name == "" || len(name) > longest || notInName.MatchString(name), taken[strings.ToLower(mapped)] != nil:
+	case name == "" || len(name) > longestName(k) || notInName.MatchString(name), taken[strings.ToLower(mapped)] != nil:
 		return mapped
 	case holder == nil, holder.Path == m.Path && holder.Name == name:
 		return name

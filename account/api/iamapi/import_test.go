@@ -206,3 +206,26 @@ func TestAnImportTellsWhichUsersLackAPolicy(t *testing.T) {
 	req.ListHolders = "keep"
 	require.Equal(t, map[string]bool{"ann": false, "bob": true}, c.imports(req).Holders)
 }
+
+func TestADeletedUserDoesNotReturnUnderAnotherName(t *testing.T) {
+	c := newClient(t)
+	from := func(source string) *admin.IAMImport {
+		req := importRequest()
+		req.Path = "/migrated/" + source + "/"
+		req.Users = []admin.ImportedUser{{Name: "ann"}}
+		req.KeepEdits = true
+		return c.imports(req)
+	}
+	from("one")
+	from("two")
+	for _, name := range c.do("ListUsers").all("UserName") {
+		c.do("DeleteUser", "UserName="+name)
+	}
+	require.Zero(t, from("two").Users, "its own name has become free")
+	require.Equal(t, 1, from("three").Users)
+	require.Zero(t, from("one").Users, "its own name has been taken")
+
+	c.do("UpdateUser", "UserName=ann", "NewUserName=anna")
+	c.do("DeleteUser", "UserName=anna")
+	require.Zero(t, from("three").Users, "it was renamed first")
+}
