@@ -23,4 +23,10 @@ func TestSessionsNameTheirAccessPointFromVersion4(t *testing.T) {
 		return version.NotFinalized(op, need, version.V3)
 	}
 	require.Empty(t, stored())
+	w.IAM.Require = func(ctx context.Context, _ string, _ version.Cluster) error {
+		_, limited := ctx.Deadline()
+		require.True(t, limited)
+		return context.DeadlineExceeded
+	}
+	require.Empty(t, stored(), "the root group does not answer")
 }
