@@ -151,7 +151,11 @@ func checkNoOtherUser(ctx context.Context, api *client.Client, v *client.Volume,
 func otherUser(v *client.Volume, r *client.Reservations) error {
 	hasAccess := func(host string) bool { return r.Type == "" || registrant(r, host).Holds }
 	for _, c := range v.Connections {
-		if c.Address != "" && hasAccess(c.Host) {
+		switch {
+		case c.Address == "" || !hasAccess(c.Host):
+		case IsIncarnation(c.Host): // a Cairn node of release 0.2.0 lets it write
+			return status.Errorf(codes.FailedPrecondition, "the node %s still maps the volume %s, which is no longer reserved; delete the pods that use it there", nodeOf(c.Host), v.ID)
+		default:
 			return status.Errorf(codes.FailedPrecondition, "the host %s uses the volume %s outside Kubernetes, from %s; unmap it there", c.Host, v.ID, c.Address)
 		}
 	}

@@ -47,3 +47,8 @@ func TestWhenAVolumeIsUnused(t *testing.T) {
 		})
 	}
 }
+
+func TestAConnectedNodeCountsAfterAClear(t *testing.T) {
+	v := &client.Volume{Connections: []client.VolumeConnection{{Host: "one" + incarnationMark + "1", Address: "10.0.0.1:1"}}}
+	require.ErrorContains(t, otherUser(v, &client.Reservations{}), "the node one still maps")
+}

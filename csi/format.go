@@ -185,9 +185,17 @@ func replayJournal(device string, mountAndUnmount func() error) error {
 		return err
 	}
 	if err := mountAndUnmount(); err != nil {
-		return fmt.Errorf("replay the journal: %w; the cluster may be full, see `cairn status`", err)
+		return fmt.Errorf("replay the journal: %w; the cluster may be full, see `cairn status`; "+
+			"if it has room, stop the pods, take a snapshot, map the volume by hand and run e2fsck", err)
 	}
 	return nil
+}
+
+// mountAndUnmount is one command, which outlives the driver and the call's deadline. If the ext4
+// stayed mounted, the next call would take it for checked.
+func (t *turn) mountAndUnmount(ctx context.Context, env []string, options, device, dir string) error {
+	_, err := t.run(ctx, env, "/bin/sh", "-c", `mount -t ext4 -o "$1" "$2" "$3" && umount "$3"`, "sh", options, device, dir)
+	return err
 }
 
 // check repairs what is safe to repair. XFS does that when it is mounted. A journal that is still

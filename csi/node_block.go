@@ -103,20 +103,13 @@ func (n *node) stageBlock(ctx context.Context, t *turn, volume, dir string, c *s
 
 // mountDevice formats or checks a device, and mounts it.
 func (n *node) mountDevice(ctx context.Context, t *turn, volume, device, dir string, c *spec.VolumeCapability_MountVolume, unfinished bool) error {
-	mount := func(fsType string) error {
-		if err := os.MkdirAll(dir, 0o750); err != nil {
-			return err
-		}
-		options := slices.Concat([]string{"defaults"}, formats[fsType].options, c.GetMountFlags())
-		_, err := t.run(ctx, nil, "mount", "-t", fsType, "-o", strings.Join(options, ","), device, dir)
+	if err := os.MkdirAll(dir, 0o750); err != nil {
 		return err
 	}
-	err := replayJournal(device, func() error {
-		if err := mount("ext4"); err != nil {
-			return err
-		}
-		return t.unmount(ctx, dir)
-	})
+	options := func(fsType string) string {
+		return strings.Join(slices.Concat([]string{"defaults"}, formats[fsType].options, c.GetMountFlags()), ",")
+	}
+	err := replayJournal(device, func() error { return t.mountAndUnmount(ctx, nil, options("ext4"), device, dir) })
 	if err != nil {
 		return err
 	}
@@ -124,7 +117,8 @@ func (n *node) mountDevice(ctx context.Context, t *turn, volume, device, dir str
 	if err != nil {
 		return err
 	}
-	return mount(fsType)
+	_, err = t.run(ctx, nil, "mount", "-t", fsType, "-o", options(fsType), device, dir)
+	return err
 }
 
 // takesWrites reports whether a mounted filesystem has neither shut down nor become read-only.
