@@ -40,13 +40,11 @@ func installDriver(t *testing.T, k *controlPlane, c *cairnCluster) {
 
 	selector := []string{"pods", "--namespace", driverNamespace, "--selector=app.kubernetes.io/component=csi-controller"}
 	k.awaitField(controllerNode, "{.items[*].spec.nodeName}", selector...)
-	var pods struct{ Items []hostPod }
-	k.get(&pods, selector...)
 	programs := map[string]string{"cairn": c.binary}
 	for _, name := range []string{"csi-provisioner", "csi-resizer", "csi-snapshotter"} {
 		programs[name] = installed(t, "sidecars/"+name)
 	}
-	k.runOnHost(pods.Items[0], programs)
+	k.runOnHost(driverNamespace, k.field("{.items[0].metadata.name}", selector...), programs)
 
 	// The snapshot controller belongs to the Kubernetes cluster, and not to the chart.
 	startDaemon(t, filepath.Join(k.logs, "snapshot-controller.log"),

@@ -2,12 +2,14 @@ package kubernetes
 
 import (
 	"crypto/tls"
-	"encoding/json"
+	"encoding/base64"
 	"fmt"
+	"maps"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -18,14 +20,15 @@ import (
 	"github.com/cairn-storage/cairn/internal/kube"
 )
 
-// podRunner stands in for the kubelets and DNS of a namespace, for the pods of the chart that are
-// not the driver's. A pod is a process with its own address, user and read-only root directory.
+// podRunner stands in for the kubelets and DNS of a namespace. A container is a process with its
+// arguments, environment, user, volumes, service account and read-only root directory.
 // Nothing happens between calls of sync, so a test can look at a pod that is terminating.
 type podRunner struct {
-	k                      *controlPlane
-	namespace, binary, dir string
-	pods                   map[string]*runningPod // by UID
-	started                int
+	k              *controlPlane
+	namespace, dir string
+	programs       map[string]string      // by the base name of each image: a static binary, which is all that it contains
+	pods           map[string]*runningPod // by UID
+	started        int
 	// paused reports whether a pod must not start yet.
 	paused func(name string) bool
 }
@@ -45,66 +48,93 @@ type runningPod struct {
 type namespaced struct {
 	Kind      string
 	Metadata  kube.Metadata
-	Data      json.RawMessage
+	Data      map[string]string
 	Endpoints []struct {
 		Addresses  []string
 		Conditions struct{ Ready bool }
 	}
 	Spec struct {
 		NodeName, ServiceAccountName, RestartPolicy string
-		SecurityContext                             struct{ RunAsUser int }
+		SecurityContext                             struct{ RunAsUser, RunAsGroup int }
 		Volumes                                     []struct {
 			Name                  string
-			Projected             *struct{}
+			EmptyDir, Projected   *struct{}
 			Secret                *struct{ SecretName string }
 			PersistentVolumeClaim *struct{ ClaimName string }
 		}
-		Containers []struct {
-			Command []string
-			Env     []struct {
-				Name, Value string
-				ValueFrom   struct {
-					FieldRef                      *struct{ FieldPath string }
-					ResourceFieldRef              *struct{ Resource string }
-					SecretKeyRef, ConfigMapKeyRef *struct{ Name, Key string }
-				}
-			}
-			VolumeMounts                                []struct{ Name, MountPath string }
-			Ports                                       []struct{ Name, ContainerPort any }
-			Resources                                   struct{ Requests struct{ Memory string } }
-			StartupProbe, LivenessProbe, ReadinessProbe *podProbe
-		}
+		Containers []container
 	}
 }
+
+type container struct {
+	Name, Image   string
+	Command, Args []string
+	EnvFrom       []struct{ SecretRef struct{ Name string } }
+	Env           []struct {
+		Name, Value string
+		ValueFrom   struct {
+			FieldRef                      *struct{ FieldPath string }
+			ResourceFieldRef              *struct{ Resource string }
+			SecretKeyRef, ConfigMapKeyRef *struct{ Name, Key string }
+		}
+	}
+	VolumeMounts                                []struct{ Name, MountPath string }
+	Ports                                       []struct{ Name, ContainerPort any }
+	Resources                                   struct{ Requests struct{ Memory string } }
+	StartupProbe, LivenessProbe, ReadinessProbe *podProbe
+}
+
+// podData has the keys and values of Secrets and ConfigMaps, by "KIND/NAME".
+type podData map[string]map[string]string
 
 type podProbe struct {
 	HTTPGet struct{ Path, Port, Scheme string }
 }
 
-// enterPod runs in new mount and network namespaces, in the pod's root directory.
-const enterPod = `
+// enterNetwork runs in a new network namespace.
+const enterNetwork = `
 ip link set lo up
 ip link add eth0 type veth peer name pod%[1]d netns $PPID
 nsenter --target $PPID --net ip link set pod%[1]d master pods up
 ip address add %[2]s/16 dev eth0
 ip link set eth0 up
 ip route add default via 10.244.0.1
+exec "$@"
+`
+
+// enterContainer runs in a new mount namespace, in the container's root directory.
+const enterContainer = `
 mkdir -p proc usr/local/bin
-touch usr/local/bin/cairn
+touch usr/local/bin/%[1]s
 mount --bind . .
 cd "$PWD"
 mount -t proc proc proc
-mount --bind %[3]q usr/local/bin/cairn
-%[4]s
+mount --bind %[2]q usr/local/bin/%[1]s
+%[3]s
 mount -o remount,bind,ro .
-exec setpriv --reuid %[5]d --regid %[5]d --clear-groups --inh-caps +sys_chroot --ambient-caps +sys_chroot --pdeathsig KILL chroot . "$@"
+exec setpriv --reuid %[4]d --regid %[5]d --clear-groups --inh-caps +sys_chroot --ambient-caps +sys_chroot --pdeathsig KILL chroot . "$@"
 `
 
+// runOnHost runs all containers of a pod in the test's network, until the test ends.
+func (k *controlPlane) runOnHost(namespace, name string, programs map[string]string) {
+	r := &podRunner{k: k, namespace: namespace, programs: programs, dir: k.t.TempDir()}
+	_, data := r.list()
+	var pod namespaced
+	k.get(&pod, "pod", name, "--namespace", namespace)
+	volumes := r.volumes(&pod, data)
+	for _, c := range pod.Spec.Containers {
+		env, complete := r.environment(&pod, c, apiHost, data)
+		require.True(k.t, complete, "container %s needs a Secret or a key that is missing", c.Name)
+		startDaemon(k.t, filepath.Join(k.logs, name+"."+c.Name+".log"), r.command(&pod, c, env, volumes))
+	}
+}
+
+// newPodRunner returns a runner for the pods of the chart that are not the driver's. Each gets its own address.
 func newPodRunner(k *controlPlane, namespace string) *podRunner {
 	t := k.t
 	binary, err := testproc.Build(t.Context(), t.TempDir())
 	require.NoError(t, err)
-	r := &podRunner{k: k, namespace: namespace, binary: binary, dir: t.TempDir(), pods: map[string]*runningPod{}}
+	r := &podRunner{k: k, namespace: namespace, programs: map[string]string{"cairn": binary}, dir: t.TempDir(), pods: map[string]*runningPod{}}
 	run(t, "sh", "-ec", "ip link add pods address 02:00:00:00:00:01 type bridge; ip address add 10.244.0.1/16 dev pods; ip link set pods up")
 	t.Cleanup(func() {
 		for _, p := range r.pods {
@@ -148,40 +178,46 @@ func (r *podRunner) directory(name string) string {
 	return path
 }
 
-// sync publishes the addresses of Services, and starts, probes and stops pods.
-func (r *podRunner) sync() {
+func (r *podRunner) list() ([]namespaced, podData) {
 	var list struct{ Items []namespaced }
 	r.k.get(&list, "endpointslices,secrets,configmaps,pods", "--namespace", r.namespace)
-	hosts, values := "", map[string]string{}
+	data := podData{}
 	for _, o := range list.Items {
+		data[o.Kind+"/"+o.Metadata.Name] = o.Data
+		if o.Kind != "Secret" {
+			continue
+		}
+		for key, encoded := range o.Data {
+			value, err := base64.StdEncoding.DecodeString(encoded)
+			require.NoError(r.k.t, err)
+			o.Data[key] = string(value)
+		}
+	}
+	return list.Items, data
+}
+
+// sync publishes the addresses of Services, and starts, probes and stops pods.
+func (r *podRunner) sync() {
+	objects, data := r.list()
+	hosts := ""
+	for _, o := range objects {
 		for _, e := range o.Endpoints {
 			if e.Conditions.Ready {
 				hosts += fmt.Sprintf("%s %s.%s.svc\n", e.Addresses[0], o.Metadata.Labels["kubernetes.io/service-name"], r.namespace)
-			}
-		}
-		var binary map[string][]byte
-		var text map[string]string
-		if o.Kind == "Secret" && json.Unmarshal(o.Data, &binary) == nil {
-			for key, value := range binary {
-				values["Secret/"+o.Metadata.Name+"/"+key] = string(value)
-			}
-		} else if json.Unmarshal(o.Data, &text) == nil {
-			for key, value := range text {
-				values["ConfigMap/"+o.Metadata.Name+"/"+key] = value
 			}
 		}
 	}
 	file := filepath.Join(r.directory("etc"), "hosts")
 	require.NoError(r.k.t, os.WriteFile(file+".new", []byte(hosts), 0o644))
 	require.NoError(r.k.t, os.Rename(file+".new", file))
-	for _, o := range list.Items {
+	for _, o := range objects {
 		if o.Kind == "Pod" && o.Spec.NodeName != "" {
-			r.syncPod(&o, values)
+			r.syncPod(&o, data)
 		}
 	}
 }
 
-func (r *podRunner) syncPod(o *namespaced, values map[string]string) {
+func (r *podRunner) syncPod(o *namespaced, data podData) {
 	name, p := o.Metadata.Name, r.pods[o.Metadata.UID]
 	exited := p == nil
 	if p != nil {
@@ -200,7 +236,7 @@ func (r *podRunner) syncPod(o *namespaced, values map[string]string) {
 	case terminating:
 	case p == nil:
 		if !strings.Contains(name, "-csi-") && (r.paused == nil || !r.paused(name)) {
-			r.start(o, values)
+			r.start(o, data)
 		}
 	case exited:
 		require.True(r.k.t, o.Spec.RestartPolicy == "Never" && p.cmd.ProcessState.Success(), "%s ended:\n%s", name, r.log(name))
@@ -240,44 +276,20 @@ func (r *podRunner) report(p *runningPod, phase string, ready bool) {
 }
 
 // start does nothing while a key that the pod needs is missing.
-func (r *podRunner) start(o *namespaced, values map[string]string) {
+func (r *podRunner) start(o *namespaced, data podData) {
 	t, c, number := r.k.t, o.Spec.Containers[0], podsStarted+2
 	p := &runningPod{name: o.Metadata.Name, ip: fmt.Sprint("10.244.0.", number), exited: make(chan struct{})}
-	fields := map[string]string{"metadata.name": p.name, "spec.nodeName": o.Spec.NodeName, "status.podIP": p.ip}
-	env := []string{"PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "KUBERNETES_SERVICE_HOST=" + apiHost, "AWS_EC2_METADATA_DISABLED=true"}
-	var references []string
-	for _, v := range c.Env {
-		value, found := v.Value, true
-		switch from := v.ValueFrom; {
-		case from.FieldRef != nil:
-			value = fields[from.FieldRef.FieldPath]
-		case from.ResourceFieldRef != nil:
-			require.Equal(t, "requests.memory=512Mi", from.ResourceFieldRef.Resource+"="+c.Resources.Requests.Memory)
-			value = fmt.Sprint(512 << 20)
-		case from.SecretKeyRef != nil:
-			value, found = values["Secret/"+from.SecretKeyRef.Name+"/"+from.SecretKeyRef.Key]
-		case from.ConfigMapKeyRef != nil:
-			value, found = values["ConfigMap/"+from.ConfigMapKeyRef.Name+"/"+from.ConfigMapKeyRef.Key]
-		}
-		if !found {
-			return
-		}
-		env, references = append(env, v.Name+"="+value), append(references, "$("+v.Name+")", value)
+	env, complete := r.environment(o, c, p.ip, data)
+	if !complete {
+		return
 	}
-	mount := func(dir, at string) string { return fmt.Sprintf("mkdir -p .%s; mount --bind %q .%[1]s\n", at, dir) }
-	mounts, volumes := mount(r.directory("etc"), "/etc"), r.volumes(o, values)
-	for _, m := range c.VolumeMounts {
-		mounts += mount(volumes[m.Name], m.MountPath)
-	}
-	script := fmt.Sprintf(enterPod, number, p.ip, r.binary, mounts, o.Spec.SecurityContext.RunAsUser)
-	p.cmd = exec.Command("unshare", "--mount", "--net", "sh", "-ec", script, "sh")
-	for _, arg := range c.Command {
-		p.cmd.Args = append(p.cmd.Args, strings.NewReplacer(references...).Replace(arg))
-	}
+	p.cmd = r.command(o, c, env, r.volumes(o, data))
+	p.cmd.Args = append([]string{"unshare", "--net", "sh", "-ec", fmt.Sprintf(enterNetwork, number, p.ip), "sh"}, p.cmd.Args...)
 	log, err := os.OpenFile(filepath.Join(r.k.logs, p.name+".log"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	require.NoError(t, err)
 	defer log.Close()
-	p.cmd.Dir, p.cmd.Env, p.cmd.Stdout, p.cmd.Stderr = r.directory(o.Metadata.UID), env, log, log
+	p.cmd.Stdout = log
+	p.cmd.Stderr = log
 	require.NoError(t, testproc.Spawn(p.cmd))
 	go func() {
 		_ = p.cmd.Wait() // syncPod reads the state
@@ -289,8 +301,78 @@ func (r *podRunner) start(o *namespaced, values map[string]string) {
 	r.report(p, "Running", false)
 }
 
+// command returns the call of unshare that runs a container.
+func (r *podRunner) command(o *namespaced, c container, env, volumes map[string]string) *exec.Cmd {
+	image, _, _ := strings.Cut(filepath.Base(c.Image), ":")
+	require.Contains(r.k.t, r.programs, image)
+	mount := func(dir, at string) string { return fmt.Sprintf("mkdir -p .%s; mount --bind %q .%[1]s\n", at, dir) }
+	mounts := mount(r.directory("etc"), "/etc")
+	for _, m := range c.VolumeMounts {
+		mounts += mount(volumes[m.Name], m.MountPath)
+	}
+	user := o.Spec.SecurityContext
+	script := fmt.Sprintf(enterContainer, image, r.programs[image], mounts, user.RunAsUser, user.RunAsGroup)
+	cmd := exec.Command("unshare", "--mount", "sh", "-ec", script, "sh")
+	if c.Command == nil && image != "cairn" { // Cairn's image has no entry point
+		cmd.Args = append(cmd.Args, image)
+	}
+	for _, arg := range slices.Concat(c.Command, c.Args) {
+		cmd.Args = append(cmd.Args, expandVariables(arg, env))
+	}
+	for name, value := range env {
+		cmd.Env = append(cmd.Env, name+"="+value)
+	}
+	cmd.Dir = r.directory(o.Metadata.UID + "." + c.Name)
+	return cmd
+}
+
+// environment returns the variables of a container, and whether all their sources exist.
+func (r *podRunner) environment(o *namespaced, c container, ip string, data podData) (env map[string]string, complete bool) {
+	fields := map[string]string{"metadata.name": o.Metadata.Name, "metadata.namespace": r.namespace, "spec.nodeName": o.Spec.NodeName, "status.podIP": ip}
+	env = map[string]string{
+		"PATH": "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "AWS_EC2_METADATA_DISABLED": "true",
+		"KUBERNETES_SERVICE_HOST": apiHost, "KUBERNETES_SERVICE_PORT": "443",
+	}
+	for _, from := range c.EnvFrom {
+		secret, found := data["Secret/"+from.SecretRef.Name]
+		if !found {
+			return nil, false
+		}
+		maps.Copy(env, secret)
+	}
+	for _, v := range c.Env {
+		found := true
+		switch from := v.ValueFrom; {
+		case from.FieldRef != nil:
+			require.Contains(r.k.t, fields, from.FieldRef.FieldPath)
+			env[v.Name] = fields[from.FieldRef.FieldPath]
+		case from.ResourceFieldRef != nil:
+			require.Equal(r.k.t, "requests.memory=512Mi", from.ResourceFieldRef.Resource+"="+c.Resources.Requests.Memory)
+			env[v.Name] = fmt.Sprint(512 << 20)
+		case from.SecretKeyRef != nil:
+			env[v.Name], found = data["Secret/"+from.SecretKeyRef.Name][from.SecretKeyRef.Key]
+		case from.ConfigMapKeyRef != nil:
+			env[v.Name], found = data["ConfigMap/"+from.ConfigMapKeyRef.Name][from.ConfigMapKeyRef.Key]
+		default:
+			env[v.Name] = expandVariables(v.Value, env)
+		}
+		if !found {
+			return nil, false
+		}
+	}
+	return env, true
+}
+
+// expandVariables replaces each $(NAME), as a kubelet does.
+func expandVariables(text string, env map[string]string) string {
+	for name, value := range env {
+		text = strings.ReplaceAll(text, "$("+name+")", value)
+	}
+	return text
+}
+
 // volumes returns a directory for each volume of a pod. That of a claim has the claim's name.
-func (r *podRunner) volumes(o *namespaced, values map[string]string) map[string]string {
+func (r *podRunner) volumes(o *namespaced, data podData) map[string]string {
 	dirs := map[string]string{}
 	for _, v := range o.Spec.Volumes {
 		if v.PersistentVolumeClaim != nil {
@@ -298,19 +380,18 @@ func (r *podRunner) volumes(o *namespaced, values map[string]string) map[string]
 			continue
 		}
 		dirs[v.Name] = r.directory(o.Metadata.UID + "-" + v.Name)
-		if v.Secret != nil {
-			for key, value := range values {
-				if name, ok := strings.CutPrefix(key, "Secret/"+v.Secret.SecretName+"/"); ok {
-					require.NoError(r.k.t, os.WriteFile(filepath.Join(dirs[v.Name], name), []byte(value), 0o644))
-				}
-			}
+		var files map[string]string
+		switch {
+		case v.Secret != nil:
+			files = data["Secret/"+v.Secret.SecretName]
+		case v.Projected != nil && strings.HasPrefix(v.Name, "kube-api-access-"):
+			ca, err := os.ReadFile(r.k.caFile())
+			require.NoError(r.k.t, err)
+			files = map[string]string{"ca.crt": string(ca), "namespace": r.namespace, "token": r.k.token(r.namespace, o.Spec.ServiceAccountName)}
+		default:
+			require.NotNil(r.k.t, v.EmptyDir, "volume %s is of an unsupported kind", v.Name)
 		}
-		if v.Projected == nil {
-			continue
-		}
-		ca, err := os.ReadFile(r.k.caFile())
-		require.NoError(r.k.t, err)
-		for name, text := range map[string]string{"ca.crt": string(ca), "namespace": r.namespace, "token": r.k.token(r.namespace, o.Spec.ServiceAccountName)} {
+		for name, text := range files {
 			require.NoError(r.k.t, os.WriteFile(filepath.Join(dirs[v.Name], name), []byte(text), 0o644))
 		}
 	}
