@@ -2,6 +2,7 @@ package history
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -81,4 +82,26 @@ func TestOnlyAcknowledgementsEndAStall(t *testing.T) {
 	h := inTurn(write(1), write(Absent), failed(write(2)), Op{Workload: "other", Kind: Write, Value: 1}, write(3))
 	require.EqualValues(t, 40, Stall(h, "", 0, 50))
 	require.EqualValues(t, 59, Stall(h, "", 0, 100))
+}
+
+func TestSequentialHistories(t *testing.T) {
+	_, err := CheckSequential(inTurn(read(Absent), write(1), failed(write(2)), read(1), read(2), write(3), failed(read(0)), read(3)))
+	require.NoError(t, err)
+	_, err = CheckSequential(inTurn(failed(write(1)), write(2), read(1)))
+	require.ErrorContains(t, err, "acknowledged last")
+	_, err = CheckSequential(inTurn(write(1), failed(write(2)), read(Absent)))
+	require.ErrorContains(t, err, "not linearizable")
+}
+
+// Neither a clock that stands still nor a rejected write excuses a wrong read.
+func TestLogIsStrict(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for seen, outcome := range map[Value]error{Absent: nil, 1: ErrNoEffect} {
+			l := NewLog()
+			l.Record(write(1), func(*Op) error { return outcome })
+			l.Record(read(seen), func(*Op) error { return nil })
+			_, err := Check(l.Ops())
+			require.Error(t, err, seen)
+		}
+	})
 }

@@ -6,6 +6,7 @@
 package history
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -79,25 +80,45 @@ func (o Op) String() string {
 type Log struct {
 	began time.Time
 
-	mu  sync.Mutex
-	ops []Op
+	mu   sync.Mutex
+	ops  []Op
+	last time.Duration
 }
 
 // NewLog begins a history.
 func NewLog() *Log { return &Log{began: time.Now()} }
 
 // Now is the time since the beginning.
-func (l *Log) Now() time.Duration { return time.Since(l.began) }
+func (l *Log) Now() time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.nowLocked()
+}
+
+// nowLocked never returns a time twice. Virtual time stands still while anything runs, and
+// operations with equal times would count as concurrent.
+func (l *Log) nowLocked() time.Duration {
+	l.last = max(l.last+1, time.Since(l.began))
+	return l.last
+}
+
+// ErrNoEffect marks a failure that certainly changed nothing. The operation is left out of the
+// history, so a read of its value is illegal.
+var ErrNoEffect = errors.New("the operation had no effect")
 
 // Record calls do, which fills in the answer, and takes the operation down.
 func (l *Log) Record(op Op, do func(*Op) error) Op {
 	op.Call = l.Now()
-	if err := do(&op); err != nil {
+	err := do(&op)
+	if err != nil {
 		op.Error = err.Error()
+	}
+	if errors.Is(err, ErrNoEffect) {
+		return op
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	op.Return = l.Now()
+	op.Return = l.nowLocked()
 	l.ops = append(l.ops, op)
 	return op
 }

@@ -4,10 +4,11 @@
 // [SmallFiles] has one writer per directory, and compares directories with its own record
 // of them. A [Probe] makes single requests for the checks of a nemesis. A [Reshaper] changes the ranges
 // of the metadata under them all. [Canaries] are the data on which the cluster's promises are checked.
-// [Contention] mounts a filesystem for package contention.
+// [Contention] mounts a filesystem for package contention. Tests bring their own protocol with [Custom].
 package workload
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -46,6 +47,9 @@ type Workload struct {
 	driver driver
 	log    *history.Log
 
+	clients  int           // the default if zero
+	interval time.Duration // see [Custom]
+
 	values, turns, acknowledged atomic.Int64
 }
 
@@ -55,7 +59,7 @@ func (w *Workload) Acknowledged() int64 { return w.acknowledged.Load() }
 // Run works until ctx ends.
 func (w *Workload) Run(ctx context.Context, seed uint64) {
 	var wg sync.WaitGroup
-	for client := range clients {
+	for client := range cmp.Or(w.clients, clients) {
 		wg.Go(func() { w.work(ctx, client, rand.New(rand.NewPCG(seed, uint64(client)))) })
 	}
 	wg.Wait()
@@ -72,8 +76,15 @@ func (w *Workload) work(ctx context.Context, client int, rng *rand.Rand) {
 		} else if op.Key >= 0 && !op.Refused {
 			seen = max(op.Value, history.Absent)
 		}
-		time.Sleep(time.Duration(rng.Int64N(int64(2 * pace))))
+		time.Sleep(w.pause(rng))
 	}
+}
+
+func (w *Workload) pause(rng *rand.Rand) time.Duration {
+	if w.interval > 0 {
+		return w.interval - w.log.Now()%w.interval
+	}
+	return time.Duration(rng.Int64N(int64(2 * pace)))
 }
 
 // next chooses an operation. Most meet on one key; keys below 0 are written once, so

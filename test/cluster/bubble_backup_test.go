@@ -28,8 +28,8 @@ func (s shelf) Get(_ context.Context, key string, _ []byte) ([]byte, error) {
 
 // startBackup puts an object and has a node take a backup behind that.
 func (b *bubble) startBackup(name string) {
-	key, n := fmt.Sprint("before-backup-", b.history.count.Add(1)), b.Node(name)
-	if !b.send(name, bubbleClients, request{key: key, kind: reqPut, value: key}, true).unknown {
+	key, n := fmt.Sprint("before-backup-", serial.Add(1)), b.Node(name)
+	if b.send(name, bubbleClients, b.history.newWrite(key, asInline)).Acknowledged() {
 		b.backups.Go(func() { b.through(name, func(store.Store) { b.backUp(n, b.boot(name), key) }) })
 	}
 }

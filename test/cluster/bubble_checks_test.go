@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/chaos/history"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/placement"
@@ -28,7 +29,7 @@ func (b *bubble) await(what string, check func() error) {
 
 func (b *bubble) serving() error {
 	for _, name := range b.Names() {
-		if b.send(name, 0, request{key: name, kind: reqPut, value: name}, false).unknown {
+		if !b.send(name, 0, b.history.newWrite(name, asCopies)).Acknowledged() {
 			return fmt.Errorf("a put through %s fails", name)
 		}
 	}
@@ -50,19 +51,17 @@ func (b *bubble) healthy() error {
 // readBack reads every key, and checks the history with those reads at its end.
 func (b *bubble) readBack() {
 	h := b.history
-	for _, ops := range register.Partition(h.ops) {
-		key := ops[0].Input.(request).key
+	for _, key := range h.names {
 		b.await(key+" is read", func() error {
-			got := b.send("a1", 0, request{key: key, kind: reqGet}, false)
+			got := b.send("a1", 0, history.Op{Kind: history.Read, Key: h.key(key)})
 			require.Empty(b.t, h.lost)
-			if got.unknown {
-				return fmt.Errorf("a get of %s fails", key)
+			if got.Error != "" {
+				return fmt.Errorf("a get of %s fails: %s", key, got.Error)
 			}
 			return nil
 		})
 	}
-	requireLinearizable(b.t, h.ops)
-	b.logf("%d operations are linearizable", len(h.ops))
+	h.requireLinearizable(b.t)
 }
 
 // withLive returns a check of the stored blobs that objects refer to. Packing keeps changing those.

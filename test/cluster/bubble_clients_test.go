@@ -4,12 +4,10 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"strings"
 	"sync"
 	"time"
 
-	"github.com/anishathalye/porcupine"
-
+	"github.com/cairn-storage/cairn/chaos/history"
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -47,21 +45,23 @@ func (b *bubble) reshape(ctx context.Context) {
 func (b *bubble) client(ctx context.Context, id int) {
 	const beat = 400 * time.Millisecond
 	rng := rand.New(rand.NewPCG(b.seed, uint64(1+id)))
-	seen := ""
+	seen := history.Absent
 	for i := 0; b.requests.Acquire(ctx, 1) == nil; i++ {
-		r := request{
-			key: sharedKey(rng.Int64N(2)), value: fmt.Sprintf("%d-%d", id, i), etag: etagOf(seen),
-			kind: []requestKind{reqGet, reqGet, reqPut, reqPut, reqDelete, reqCreate, reqSwap}[rng.IntN(7)],
+		op := b.history.newWrite(sharedKey(rng.Int64N(2)), []form{asInline, asCopies, asCopies, asCopies}[rng.IntN(4)])
+		switch rng.IntN(7) {
+		case 0, 1:
+			op = history.Op{Kind: history.Read, Key: op.Key}
+		case 2:
+			op.Value = history.Absent
+		case 3:
+			op.Kind = history.Swap // creates the object
+		case 4:
+			op.Kind, op.Expect = history.Swap, seen
 		}
-		inline := rng.IntN(4) == 0
 		if i%32 == id {
-			r, inline = request{key: "coded-" + r.value, kind: reqPut, value: codedValue(rng)}, false
+			op = b.history.newWrite(fmt.Sprintf("coded-%d-%d", id, i), asCoded)
 		}
-		if o := b.send(b.Names()[rng.IntN(len(b.Names()))], id, r, inline); r.kind == reqGet {
-			seen = o.value
-		} else {
-			seen = abridged(r.value)
-		}
+		seen = max(history.Absent, b.send(b.Names()[rng.IntN(len(b.Names()))], id, op).Value)
 		b.requests.Release(1)
 		time.Sleep(time.Until(time.Now().Truncate(beat).Add(beat)))
 	}
@@ -71,12 +71,9 @@ func (b *bubble) client(ctx context.Context, id int) {
 func (b *bubble) burst(name string) (keys []string) {
 	var wg sync.WaitGroup
 	for range 10 {
-		n := b.history.count.Add(1)
-		key := fmt.Sprint("packed-", n)
+		key := fmt.Sprint("packed-", serial.Add(1))
 		keys = append(keys, key)
-		wg.Go(func() {
-			b.send(name, bubbleClients, request{key: key, kind: reqPut, value: strings.Repeat(key, 2000)}, false)
-		})
+		wg.Go(func() { b.send(name, bubbleClients, b.history.newWrite(key, asPackable)) })
 	}
 	wg.Wait()
 	return keys
@@ -86,24 +83,9 @@ func (b *bubble) burst(name string) (keys []string) {
 func (b *bubble) thin(name string, keys []string) {
 	for i, key := range keys {
 		if i%4 != 0 {
-			b.send(name, bubbleClients, request{key: key, kind: reqDelete}, false)
+			b.send(name, bubbleClients, history.Op{Kind: history.Write, Key: b.history.key(key)})
 		}
 	}
-}
-
-// codedValue returns a value that is large enough for the erasure code.
-func codedValue(rng *rand.Rand) string {
-	value := make([]byte, 128<<10+1+rng.IntN(1000))
-	rand.NewChaCha8([32]byte{byte(rng.Uint32()), byte(rng.Uint32())}).Read(value)
-	return string(value)
-}
-
-// abridged is what stands for a value in the history.
-func abridged(value string) string {
-	if len(value) > 32 {
-		return etagOf(value)
-	}
-	return value
 }
 
 // through calls use with the store of a node, if it serves, and reports whether it still
@@ -120,20 +102,19 @@ func (b *bubble) through(name string, use func(store.Store)) bool {
 	return !boot.off.Load()
 }
 
-// send runs a request and records it. The times are those of a counter, because the
-// bubble's clock stands still while anything runs.
-func (b *bubble) send(name string, client int, r request, inline bool) (o outcome) {
-	h, done := b.history, false
-	call := h.count.Add(1)
-	if !b.through(name, func(st store.Store) { o, done = h.send(st, r, inline) }) {
-		o = outcome{unknown: true}
+// send performs an operation on the clients' bucket and records it.
+func (b *bubble) send(name string, client int, op history.Op) history.Op {
+	op.Client = client
+	return b.history.log.Record(op, func(op *history.Op) error { return b.attempt(name, b.history, op) })
+}
+
+// attempt performs an operation through a node. A node that has lost its power acknowledges nothing.
+func (b *bubble) attempt(name string, h *recorder, op *history.Op) error {
+	err := history.ErrNoEffect
+	powered := b.through(name, func(st store.Store) { err = h.do(st, op) })
+	if err == nil && !powered {
+		op.Refused = false
+		return errNoPower
 	}
-	if !done {
-		return outcome{unknown: true}
-	}
-	r.value, o.value = abridged(r.value), abridged(o.value)
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.ops = append(h.ops, porcupine.Operation{ClientId: client, Input: r, Output: o, Call: call, Return: h.count.Add(1)})
-	return o
+	return err
 }

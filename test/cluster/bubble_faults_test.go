@@ -141,7 +141,7 @@ func (b *bubble) provoke(f fault, round int) {
 		b.skip(16 * time.Minute)
 	case "orphan":
 		b.through(f.other, func(st store.Store) {
-			_, _ = b.history.body(b.t.Context(), st, request{key: "never", value: "orphan"}, false) // or in the next round
+			_, _ = b.history.putBlob(b.t.Context(), st, "never", []byte("orphan")) // or in the next round
 		})
 		b.skip(25 * time.Hour)
 	}

@@ -3,12 +3,12 @@ package cluster
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/chaos/history"
 	"github.com/cairn-storage/cairn/node/recovery"
 	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/store"
@@ -29,8 +29,9 @@ func (b *bubble) recoverWithLoss() {
 	}
 	for i := range buckets {
 		h := b.createBucket(lost[0], fmt.Sprint("lost-", i))
+		op := h.newWrite("of-a-lost-bucket", asInline)
 		// A metadata group may have no majority, or no leader yet.
-		_ = b.put(lost[0], h, request{key: "of-a-lost-bucket", kind: reqPut, value: "lost"}, true)
+		_ = b.attempt(lost[0], h, &op)
 	}
 	b.logf("%v are destroyed, and %v missed %d buckets", lost, late, buckets)
 	for _, name := range lost {
@@ -43,27 +44,26 @@ func (b *bubble) recoverWithLoss() {
 		return err
 	})
 
-	written := map[*history][]request{}
-	write := func(through string, h *history, value string, inline bool) {
-		r := request{key: fmt.Sprint(through, "-", len(written[h])), kind: reqPut, value: value}
-		b.await(r.key+" is written", func() error { return b.put(through, h, r, inline) })
+	written := map[*recorder][]history.Op{}
+	write := func(through string, h *recorder, f form) {
+		r := h.newWrite(fmt.Sprint(through, "-", len(written[h])), f)
+		b.await(h.name(r.Key)+" is written", func() error { return b.attempt(through, h, &r) })
 		written[h] = append(written[h], r)
 	}
-	var fresh []*history
+	var fresh []*recorder
 	for i := range buckets {
 		h := b.createBucket(survivors[i], fmt.Sprint("new-", i))
 		for _, name := range survivors {
 			b.await("a new bucket is listed through "+name, func() error { return b.requireEmpty(name, h.ns) })
 		}
 		for _, name := range survivors {
-			write(name, h, name, true)
+			write(name, h, asInline)
 		}
 		fresh = append(fresh, h)
 	}
 	b.replaceDestroyed(survivors[0])
-	rng := rand.New(rand.NewPCG(b.seed, 4+bubbleClients))
 	for i, name := range survivors {
-		write(name, fresh[i%buckets], codedValue(rng), false)
+		write(name, fresh[i%buckets], asCoded)
 	}
 
 	b.await("the recovery is accepted", func() error { return b.Node(survivors[0]).Root().AcceptRestore(b.t.Context()) })

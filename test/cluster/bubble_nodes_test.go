@@ -39,7 +39,7 @@ type bubble struct {
 	destroyed []string // nodes that are not started again
 
 	backups  sync.WaitGroup
-	history  *history
+	history  *recorder
 	files    *bubbleFiles        // nil: no fault of the seed concerns intents
 	requests *semaphore.Weighted // one for each that is under way
 }
@@ -61,7 +61,7 @@ func startBubble(t *testing.T, seed int, grows bool) *bubble {
 	})
 	row, err := b.Node("a1").Store().CreateName(t.Context(), store.Name{Kind: store.NameBucket, Name: bucket, Owner: "o"})
 	require.NoError(t, err)
-	b.history = &history{ns: store.MakeNS(store.KindObject, row.ID)}
+	b.history = newRecorder(row)
 	return b
 }
 

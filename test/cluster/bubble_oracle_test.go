@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/chaos/history"
 	"github.com/cairn-storage/cairn/chaos/promise"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/health"
@@ -49,8 +49,8 @@ type oracle struct {
 	*bubble
 	rng      *rand.Rand
 	impaired string
-	canaries *history  // a bucket in which no write is in flight at a loss
-	written  []request // to that bucket, and acknowledged
+	canaries *recorder    // a bucket in which no write is in flight at a loss
+	written  []history.Op // to that bucket, and acknowledged
 }
 
 // checkPromise causes the fault of a finale, and checks a promise during it or right after it.
@@ -119,9 +119,9 @@ func (o *oracle) anyWorking() (name string) {
 // writeCanaries tries to write an object in the metadata, one as copies and an erasure-coded one.
 func (o *oracle) writeCanaries() (err error) {
 	through := o.anyWorking()
-	for i, value := range []string{"inline", "copies", codedValue(o.rng)} {
-		r := request{key: fmt.Sprint("canary-", o.canaries.count.Add(1)), kind: reqPut, value: value}
-		if failed := o.put(through, o.canaries, r, i == 0); failed != nil {
+	for _, f := range []form{asInline, asCopies, asCoded} {
+		r := o.canaries.newWrite(fmt.Sprint("canary-", serial.Add(1)), f)
+		if failed := o.attempt(through, o.canaries, &r); failed != nil {
 			err = failed
 		} else {
 			o.written = append(o.written, r)
@@ -163,18 +163,16 @@ func (o *oracle) check() {
 const promiseKept = "a promise was kept"
 
 // codedObjects returns the acknowledged writes of the clients to keys that are written once.
-func (o *oracle) codedObjects() (written []request) {
-	o.history.mu.Lock()
-	defer o.history.mu.Unlock()
-	for _, op := range o.history.ops {
-		if r := op.Input.(request); strings.HasPrefix(r.key, "coded-") && !op.Output.(outcome).unknown {
-			written = append(written, r)
+func (o *oracle) codedObjects() (written []history.Op) {
+	for _, op := range o.history.log.Ops() {
+		if op.Acknowledged() && op.Value%forms == asCoded {
+			written = append(written, op)
 		}
 	}
 	return written
 }
 
-func (o *oracle) requireReadable(p *promise.Promise, h *history, written []request) {
+func (o *oracle) requireReadable(p *promise.Promise, h *recorder, written []history.Op) {
 	left := slices.Clone(written)
 	o.await(fmt.Sprintf("%d objects are read: %v", len(written), p), func() error {
 		for through := o.anyWorking(); len(left) > 0; left = left[1:] {
@@ -186,8 +184,8 @@ func (o *oracle) requireReadable(p *promise.Promise, h *history, written []reque
 	})
 }
 
-// createBucket makes a bucket through a node, and returns a history for it that nobody checks.
-func (b *bubble) createBucket(through, name string) (h *history) {
+// createBucket makes a bucket through a node.
+func (b *bubble) createBucket(through, name string) (h *recorder) {
 	b.await(name+" is created", func() (err error) {
 		ctx, cancel := context.WithTimeout(b.t.Context(), 5*time.Second)
 		defer cancel()
@@ -199,30 +197,19 @@ func (b *bubble) createBucket(through, name string) (h *history) {
 				row, err = st.ReadName(ctx, store.NameBucket, name)
 			}
 		})
-		h = &history{ns: store.MakeNS(store.KindObject, row.ID)}
+		h = newRecorder(row)
 		return err
 	})
 	return h
 }
 
-// put makes one attempt to write an object, outside of the clients' history.
-func (b *bubble) put(through string, h *history, r request, inline bool) error {
-	var got outcome
-	var done bool
-	if !b.through(through, func(st store.Store) { got, done = h.send(st, r, inline) }) || !done || got.unknown {
-		return fmt.Errorf("a put of %s through %s fails", r.key, through)
-	}
-	return nil
-}
-
 // verify makes one attempt to read what a request wrote. A wrong response ends the test.
-func (b *bubble) verify(through string, h *history, written request) error {
-	var got outcome
-	get := request{key: written.key, kind: reqGet}
-	if !b.through(through, func(st store.Store) { got, _ = h.send(st, get, false) }) || got.unknown {
-		return fmt.Errorf("a get of %s through %s fails", written.key, through)
+func (b *bubble) verify(through string, h *recorder, written history.Op) error {
+	got := history.Op{Kind: history.Read, Key: written.Key}
+	if err := b.attempt(through, h, &got); err != nil {
+		return fmt.Errorf("get %s through %s: %w", h.name(got.Key), through, err)
 	}
-	require.Equal(b.t, abridged(written.value), abridged(got.value), "%s through %s", written.key, through)
+	require.Equal(b.t, written.Value, got.Value, "%s through %s", h.name(got.Key), through)
 	return nil
 }
 

@@ -28,7 +28,8 @@ func (b *bubble) loseVoter(zone byte) {
 // replaces the four with empty nodes of the same names.
 func (b *bubble) loseZoneAndNode() {
 	lost := []string{fmt.Sprint("b", 1+b.seed/7%2), "c1", "c2", "c3"}
-	require.False(b.t, b.send("a1", bubbleClients, request{key: "before", kind: reqPut, value: "before"}, true).unknown)
+	before := b.send("a1", bubbleClients, b.history.newWrite("before", asInline))
+	require.Empty(b.t, before.Error)
 	b.logf("%v are destroyed", lost)
 	for _, name := range lost {
 		b.boot(name).powerOff()
@@ -37,7 +38,7 @@ func (b *bubble) loseZoneAndNode() {
 	time.Sleep(10 * time.Second)
 	for _, name := range b.Names() {
 		if !slices.Contains(lost, name) {
-			require.Equal(b.t, "before", b.send(name, bubbleClients, request{key: "before", kind: reqGet}, false).value, name)
+			require.NoError(b.t, b.verify(name, b.history, before))
 		}
 	}
 

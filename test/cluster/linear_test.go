@@ -2,21 +2,17 @@ package cluster
 
 import (
 	"context"
-	"crypto/md5"
-	"fmt"
 	"math/rand/v2"
-	"slices"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/anishathalye/porcupine"
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/chaos/history"
+	"github.com/cairn-storage/cairn/chaos/workload"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/testcluster"
-	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -24,10 +20,6 @@ import (
 // knownPerFault is how many operations must succeed or be refused after a fault
 // before the next one comes: the cluster serves again, however slow the machine.
 const knownPerFault = 40
-
-// opsPerKey is how often a key is used before the next one takes its place: the
-// checker's work grows fast with the operations of a key whose outcome is unknown.
-const opsPerKey = 80
 
 // TestObjectsAreLinearizable has clients put, get, delete and conditionally put
 // objects, inline and in blobs, through all nodes, while leaders die and nodes are
@@ -44,81 +36,49 @@ func TestObjectsAreLinearizable(t *testing.T) {
 
 // record has clients work on a bucket of their own through all nodes until stop
 // is called, which checks what they saw.
-func record(t *testing.T, c *testcluster.Cluster, clients int) (h *history, stop func()) {
+func record(t *testing.T, c *testcluster.Cluster, clients int) (h *recorder, stop func()) {
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
 	row, err := c.Node("a1").Store().CreateName(context.Background(), store.Name{Kind: store.NameBucket, Name: "linear", Owner: "o"})
 	require.NoError(t, err)
-	h = &history{c: c, ns: store.MakeNS(store.KindObject, row.ID), start: time.Now()}
-	ctx, cancel := context.WithCancel(context.Background())
+	h = newRecorder(row)
+	w := workload.Custom{
+		Sizes: objectSizes, Clients: clients, Interval: 10 * time.Millisecond,
+		Adapt: func(op *history.Op, rng *rand.Rand) {
+			if op.Kind == history.Read && rng.IntN(4) == 0 {
+				op.Kind = history.Swap // creates the object
+			}
+			if op.Kind == history.Swap || op.Value != history.Absent {
+				op.Value = newValue([]form{asInline, asCopies}[rng.IntN(2)])
+			}
+		},
+		Do: func(_ context.Context, op *history.Op) error {
+			for _, i := range rand.Perm(len(c.Names())) {
+				if n := c.Node(c.Names()[i]); n != nil && isReady(n.Ready()) {
+					return h.do(n.Store(), op)
+				}
+			}
+			return history.ErrNoEffect
+		},
+	}.Workload(h.log)
+	ctx, cancel := context.WithCancel(t.Context())
 	var wg sync.WaitGroup
-	for i := range clients {
-		wg.Go(func() { h.client(ctx, i, rand.New(rand.NewPCG(seed, uint64(i)))) })
-	}
+	wg.Go(func() { w.Run(ctx, seed) })
+	t.Cleanup(wg.Wait)
 	return h, func() {
 		cancel()
 		wg.Wait()
-		require.Empty(t, h.lost)
-		t.Logf("%d operations, %d with a known outcome", len(h.ops), h.known)
-		requireLinearizable(t, h.ops)
+		h.requireLinearizable(t)
 	}
 }
 
-// history is what the clients did.
-type history struct {
-	c     *testcluster.Cluster
-	ns    store.NS
-	start time.Time
-	count atomic.Int64
-
-	mu    sync.Mutex
-	ops   []porcupine.Operation
-	known int      // operations whose outcome is known
-	lost  []string // reads of rows whose blobs were gone
-}
-
-// awaitKnown waits until n more operations have a known outcome.
-func (h *history) awaitKnown(t *testing.T, n int) {
-	t.Helper()
-	know := func() int {
-		h.mu.Lock()
-		defer h.mu.Unlock()
-		return h.known
+// busyKey returns the object that the clients of record compete for.
+func busyKey(h *recorder) string {
+	key := 0
+	for _, op := range h.log.Ops() {
+		key = max(key, op.Key)
 	}
-	until := know() + n
-	require.Eventually(t, func() bool { return know() >= until }, time.Minute, 10*time.Millisecond)
-}
-
-// client sends requests, each through another node, until ctx ends.
-func (h *history) client(ctx context.Context, id int, rng *rand.Rand) {
-	seen := map[string]string{} // the ETag of a key that this client saw last
-	for ctx.Err() == nil {
-		n := h.c.Node(h.c.Names()[rng.IntN(len(h.c.Names()))])
-		if n == nil || !isReady(n.Ready()) {
-			time.Sleep(5 * time.Millisecond)
-			continue
-		}
-		i := h.count.Add(1)
-		r := request{key: fmt.Sprintf("k%d", i/(2*opsPerKey)*2+i%2), kind: requestKind(rng.IntN(5)), value: fmt.Sprintf("%d-%d", id, i)}
-		if r.etag = seen[r.key]; r.kind == reqSwap && r.etag == "" {
-			r.kind = reqGet
-		}
-		call := time.Since(h.start).Nanoseconds()
-		o, done := h.send(n.Store(), r, rng.IntN(2) == 0)
-		if !done {
-			continue
-		}
-		seen[r.key] = etagOf(r.value)
-		if r.kind == reqGet {
-			seen[r.key] = etagOf(o.value)
-		}
-		h.mu.Lock()
-		if !o.unknown {
-			h.known++
-		}
-		h.ops = append(h.ops, porcupine.Operation{ClientId: id, Input: r, Output: o, Call: call, Return: time.Since(h.start).Nanoseconds()})
-		h.mu.Unlock()
-	}
+	return h.name(key)
 }
 
 func isReady(ready <-chan struct{}) bool {
@@ -128,71 +88,6 @@ func isReady(ready <-chan struct{}) bool {
 	default:
 		return false
 	}
-}
-
-// send runs one request. done is false if it certainly had no effect and nothing
-// was learned from it.
-func (h *history) send(st store.Store, r request, inline bool) (o outcome, done bool) {
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
-	defer cancel()
-	cl := machine.NewClient(st)
-	var err error
-	switch r.kind {
-	case reqGet:
-		o.value, err = h.get(ctx, st, cl, r.key)
-	case reqDelete:
-		_, err = cl.Delete(ctx, h.ns, r.key, machine.Removal{})
-	default:
-		p := &machine.Put{Size: int64(len(r.value)), MD5: md5.Sum([]byte(r.value))}
-		p.Cond = machine.Cond{Absent: r.kind == reqCreate}
-		if r.kind == reqSwap {
-			p.Cond.ETag = r.etag
-		}
-		if p.Body, err = h.body(ctx, st, r, inline); err != nil {
-			return o, false
-		}
-		_, err = cl.Put(ctx, h.ns, r.key, p)
-	}
-	switch {
-	case err == nil:
-		return o, true
-	case store.Is(err, store.KindPrecondition) || store.ReasonOf(err) == machine.ReasonKey:
-		o.refused = true
-		return o, true
-	}
-	o.unknown = true
-	return o, r.kind != reqGet && !store.Is(err, store.KindUnavailable)
-}
-
-func (h *history) body(ctx context.Context, st store.Store, r request, inline bool) (machine.Body, error) {
-	if inline {
-		return machine.Body{Inline: []byte(r.value)}, nil
-	}
-	p, err := st.Put(ctx, store.Owner{NS: h.ns, Key: []byte(r.key)}, store.ClassStandard, []byte(r.value))
-	return machine.Body{Placed: []store.Placed{p}}, err
-}
-
-// get reads an object, blob included.
-func (h *history) get(ctx context.Context, st store.Store, cl *machine.Client, key string) (string, error) {
-	o, err := cl.Get(ctx, h.ns, key, machine.Whole)
-	if err != nil {
-		return "", err
-	}
-	p := o.Pieces[0]
-	if p.Data != nil {
-		return string(p.Data), nil
-	}
-	b, err := st.Get(ctx, p.Ref, p.Off, p.Len)
-	if store.Is(err, store.KindNotFound) || store.Is(err, store.KindCorrupt) {
-		h.mu.Lock()
-		h.lost = append(h.lost, fmt.Sprintf("%s: %v", key, err))
-		h.mu.Unlock()
-	}
-	if err != nil {
-		return "", store.Errorf(store.KindUnavailable, "read blob", "%w", err)
-	}
-	defer b.Release()
-	return string(slices.Concat(b.Parts()...)), nil
 }
 
 // leaderOf returns the node that leads the group of a namespace, or any.

@@ -95,7 +95,7 @@ func TestLeadersAreCutOff(t *testing.T) {
 	}
 }
 
-func cutLeaderOff(t *testing.T, c *testcluster.Cluster, h *history, name, way string) {
+func cutLeaderOff(t *testing.T, c *testcluster.Cluster, h *recorder, name, way string) {
 	t.Logf("%s, which leads, is cut off %s", name, way)
 	self := c.Node(name).ID()
 	c.Net.SetFaults(func(from, to placement.NodeID, _ fabric.Method) fabric.Fault {

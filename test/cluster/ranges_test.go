@@ -104,7 +104,7 @@ func TestObjectsAreLinearizableWhileRangesChange(t *testing.T) {
 		putInline(t, c.Node("a1").Store(), h.ns, landmarks[i], 1)
 	}
 	stopChanges := keepDoing(t, c, 50*time.Millisecond, func(ctx context.Context, n *node.Node, rng *rand.Rand) {
-		changeRanges(ctx, n, h.ns, fmt.Sprint("k", h.count.Load()/(2*opsPerKey)*2+1), rng)
+		changeRanges(ctx, n, h.ns, busyKey(h), rng)
 	})
 	stopListing := keepDoing(t, c, 20*time.Millisecond, func(ctx context.Context, n *node.Node, _ *rand.Rand) {
 		ctx, cancel := context.WithTimeout(ctx, 2*time.Second)

@@ -7,13 +7,15 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"golang.org/x/time/rate"
+
+	"github.com/cairn-storage/cairn/chaos/history"
+	"github.com/cairn-storage/cairn/chaos/workload"
 )
 
 // chaosBuckets are more than one, so that several metadata groups own keys.
@@ -29,39 +31,20 @@ const (
 	chaosKeys  = 1500    // a worker
 )
 
-// worker writes, overwrites, deletes and reads keys that are its own, one
-// operation behind the other, so that it knows what each read must give.
-type worker struct {
-	load   *load
-	id     int
-	rng    *rand.Rand
-	values map[string]*value
-	names  []string // of the keys in values, numbered by their place
-}
+// objectSizes prefers the smaller of chaosSizes.
+var objectSizes = workload.Sizes(func(v history.Value) int {
+	rng := rand.New(rand.NewPCG(uint64(v), 0))
+	return chaosSizes[min(rng.IntN(len(chaosSizes)), rng.IntN(len(chaosSizes)))] + rng.IntN(1000)
+})
 
-// value is what may be read under a key: the state that was acknowledged last,
-// or that of a later write whose outcome is not known. "" is absence.
-type value struct {
-	acked   string
-	unknown []string
-}
-
-func (v *value) allows(sum string) bool {
-	if sum == v.acked {
-		return true
-	}
-	for _, u := range v.unknown {
-		if sum == u {
-			return true
-		}
-	}
-	return false
-}
-
-// load is all workers together, and what went wrong.
+// load is a workload whose clients retry, and what went wrong. A retried write may be
+// applied twice, so each client has its own keys.
 type load struct {
 	client  *balanced
-	workers []*worker
+	workers *workload.Workload
+	log     *history.Log
+	seed    uint64
+	keys    [chaosWriters]int // how many each client has
 	acks    *acks
 	space   *rate.Limiter // bytes to store
 
@@ -73,121 +56,66 @@ type load struct {
 
 const chaosWriters = 8
 
-func newLoad(client *balanced, seed uint64, space rate.Limit) *load {
-	l := &load{client: client, acks: newAcks(), space: rate.NewLimiter(space, 64<<20)}
-	for i := range chaosWriters {
-		l.workers = append(l.workers, &worker{
-			load: l, id: i, rng: rand.New(rand.NewPCG(seed, uint64(i))), values: map[string]*value{},
-		})
-	}
+// newLoad returns clients that each start at most one operation in an interval.
+func newLoad(client *balanced, seed uint64, space rate.Limit, interval time.Duration) *load {
+	l := &load{client: client, log: history.NewLog(), seed: seed, acks: newAcks(), space: rate.NewLimiter(space, 64<<20)}
+	l.workers = workload.Custom{Sizes: objectSizes, Clients: chaosWriters, Interval: interval, Adapt: l.adapt, Do: l.do}.Workload(l.log)
 	return l
 }
 
 // run lets the workers work until ctx ends; what they have begun they finish.
-func (l *load) run(ctx context.Context) {
-	var wg sync.WaitGroup
-	for _, w := range l.workers {
-		wg.Go(func() {
-			for ctx.Err() == nil {
-				w.step(context.WithoutCancel(ctx))
-			}
-		})
+func (l *load) run(ctx context.Context) { l.workers.Run(ctx, l.seed) }
+
+// adapt gives most writes a new key. Other operations prefer recent keys, so that data that was
+// written during a fault is also read during it.
+func (l *load) adapt(op *history.Op, rng *rand.Rand) {
+	if op.Kind == history.Swap {
+		op.Kind, op.Expect = history.Write, history.Absent
 	}
-	wg.Wait()
-}
-
-// step does one operation.
-func (w *worker) step(ctx context.Context) {
-	what := w.rng.IntN(100)
-	switch {
-	case len(w.names) == 0 || what < 60 && len(w.names) < chaosKeys:
-		key := fmt.Sprintf("%s/w%d/%06d", chaosBuckets[w.rng.IntN(len(chaosBuckets))], w.id, len(w.names))
-		w.values[key] = &value{}
-		w.names = append(w.names, key)
-		w.write(ctx, key)
-	case what < 75:
-		w.write(ctx, w.some())
-	case what < 80:
-		w.delete(ctx, w.some())
-	default:
-		w.load.verify(ctx, w.some(), w.values)
+	n := l.keys[op.Client]
+	if n == 0 || op.Value != history.Absent && n < chaosKeys && rng.IntN(5) > 0 {
+		l.keys[op.Client]++
+	} else {
+		n -= 1 + min(rng.IntN(n), rng.IntN(n))
 	}
+	op.Key = n*chaosWriters + op.Client
 }
 
-// some picks one of the worker's keys, new ones more often: what was written in
-// a fault is read in the same.
-func (w *worker) some() string {
-	n := len(w.names)
-	return w.names[n-1-min(w.rng.IntN(n), w.rng.IntN(n))]
-}
-
-func (w *worker) write(ctx context.Context, key string) {
-	size := chaosSizes[min(w.rng.IntN(len(chaosSizes)), w.rng.IntN(len(chaosSizes)))] + w.rng.IntN(1000)
-	if err := w.load.space.WaitN(ctx, size); err != nil {
-		return // the test has ended
+func (l *load) do(ctx context.Context, op *history.Op) error {
+	var body []byte
+	if op.Value != history.Absent {
+		body = objectSizes.Content(op.Value)
+		if l.space.WaitN(ctx, len(body)) != nil {
+			return history.ErrNoEffect
+		}
 	}
-	body := make([]byte, size)
-	for j := 0; j < len(body); j += 1 + w.rng.IntN(4) {
-		body[j] = byte(w.rng.Uint32())
-	}
-	w.change(ctx, key, sumOf(body), func(ctx context.Context, s sdk, bucket, name string) error {
-		_, err := s.PutObject(ctx, &s3.PutObjectInput{Bucket: &bucket, Key: &name, Body: bytes.NewReader(body)})
-		return err
-	})
-}
-
-func (w *worker) delete(ctx context.Context, key string) {
-	w.change(ctx, key, "", func(ctx context.Context, s sdk, bucket, name string) error {
-		_, err := s.DeleteObject(ctx, &s3.DeleteObjectInput{Bucket: &bucket, Key: &name})
-		return err
-	})
-}
-
-// change runs a write of one key and notes what may be read under it after.
-func (w *worker) change(ctx context.Context, key, sum string, op func(ctx context.Context, s sdk, bucket, name string) error) {
-	bucket, name, _ := strings.Cut(key, "/")
-	v := w.values[key]
+	bucket, name := chaosBuckets[op.Key%len(chaosBuckets)], fmt.Sprint(op.Key)
 	began := time.Now()
-	err := w.load.client.do(ctx, func(ctx context.Context, s sdk) error { return op(ctx, s, bucket, name) })
-	if err != nil {
-		v.unknown = append(v.unknown, sum)
-		w.load.fail("write", key, began, err)
-		return
-	}
-	v.acked, v.unknown = sum, nil
-	w.load.acks.add(bucket, began)
-}
-
-// verify reads a key and compares with what may be there. A read that differs is
-// never excused.
-func (l *load) verify(ctx context.Context, key string, values map[string]*value) {
-	began := time.Now()
-	sum, err := l.readSum(ctx, key)
-	if err != nil {
-		l.fail("read", key, began, err)
-		return
-	}
-	if v := values[key]; !v.allows(sum) {
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		l.failed = append(l.failed, fmt.Sprintf("WRONG DATA: %s reads as %.12q, acknowledged is %.12q, and %d are unknown", key, sum, v.acked, len(v.unknown)))
-	}
-}
-
-// readSum returns the sum of an object, "" if there is none.
-func (l *load) readSum(ctx context.Context, key string) (sum string, err error) {
-	bucket, name, _ := strings.Cut(key, "/")
-	err = l.client.do(ctx, func(ctx context.Context, s sdk) error {
-		body, err := s.read(ctx, bucket, name)
+	err := l.client.do(context.WithoutCancel(ctx), func(ctx context.Context, s sdk) (err error) {
 		switch {
-		case err == nil:
-			sum = sumOf(body)
-		case isNoSuchKey(err):
-			sum, err = "", nil
+		case op.Kind == history.Read:
+			op.Value, err = readValue(ctx, s, bucket, name)
+		case body == nil:
+			_, err = s.DeleteObject(ctx, &s3.DeleteObjectInput{Bucket: &bucket, Key: &name})
+		default:
+			_, err = s.PutObject(ctx, &s3.PutObjectInput{Bucket: &bucket, Key: &name, Body: bytes.NewReader(body)})
 		}
 		return err
 	})
-	return sum, err
+	if err != nil {
+		l.fail(string(op.Kind), bucket+"/"+name, began, err)
+	} else if op.Kind != history.Read {
+		l.acks.add(bucket, began)
+	}
+	return err
+}
+
+func readValue(ctx context.Context, s sdk, bucket, name string) (history.Value, error) {
+	body, err := s.read(ctx, bucket, name)
+	if isNoSuchKey(err) {
+		return history.Absent, nil
+	}
+	return objectSizes.Identify(body), err
 }
 
 // fail notes an operation that failed after all retries.
@@ -225,19 +153,15 @@ func (l *load) trouble() []string {
 	return failed
 }
 
-// readAll reads every key back.
-func (l *load) readAll(ctx context.Context) (objects int) {
-	var wg sync.WaitGroup
-	for _, w := range l.workers {
-		objects += len(w.names)
-		wg.Go(func() {
-			for _, key := range w.names {
-				l.verify(ctx, key, w.values)
-			}
-		})
+// readAll reads every key back, checks the whole history, and returns the bytes that it found.
+// A wrong read is never excused.
+func (l *load) readAll(ctx context.Context) int {
+	found, unreadable := l.workers.ReadBack(ctx)
+	shortest, wrong := history.CheckSequential(l.log.Ops())
+	if err := errors.Join(unreadable, wrong); err != nil {
+		l.failed = append(l.failed, fmt.Sprintf("WRONG DATA: %v: %q", err, shortest))
 	}
-	wg.Wait()
-	return objects
+	return int(found)
 }
 
 func sumOf(b []byte) string { return fmt.Sprintf("%x", sha256.Sum256(b)) }

@@ -66,7 +66,11 @@ func TestKill(t *testing.T) {
 	if *chaosTime > 0 {
 		space = chaosBytes
 	}
-	load := newLoad(newBalanced(t, r.cluster), r.seed, space)
+	interval := 100 * time.Millisecond
+	if *long || *chaosTime > 0 {
+		interval = time.Millisecond
+	}
+	load := newLoad(newBalanced(t, r.cluster), r.seed, space, interval)
 	require.NoError(t, createChaosBuckets(t.Context(), load.client))
 	r.bear(load, faults)
 	took := waitClean(t, r.cluster.Node("a1"), cleanTime)

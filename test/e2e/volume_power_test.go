@@ -26,7 +26,7 @@ const sectorSize = 512
 // sector. Objects that were acknowledged are all there.
 func TestPowerLoss(t *testing.T) {
 	c := startCluster(t, testproc.Options{Power: true})
-	objects := newLoad(newBalanced(t, c), *seed, 4<<20)
+	objects := newLoad(newBalanced(t, c), *seed, 4<<20, time.Millisecond)
 	require.NoError(t, createChaosBuckets(t.Context(), objects.client))
 	rounds := 1
 	if *long {
@@ -40,7 +40,7 @@ func TestPowerLoss(t *testing.T) {
 		lost := blocks.requireCovered(t, volume, nbdAddresses(c))
 		n := objects.readAll(t.Context())
 		require.Empty(t, objects.trouble())
-		t.Logf("%s: %d blocks lost what no flush had covered; %d objects are there", volume, lost, n)
+		t.Logf("%s: %d blocks lost what no flush had covered; %d bytes of objects are there", volume, lost, n)
 	}
 }
 

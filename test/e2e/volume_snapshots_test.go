@@ -71,8 +71,8 @@ func idleCalls(t *testing.T, c *testproc.Cluster) float64 {
 	return float64(usageOf(t, c).Calls-before.Calls) / time.Since(began).Seconds()
 }
 
-// history is a volume with snapshots, and what they hold.
-type history struct {
+// snapshotHistory is a volume with snapshots, and what they hold.
+type snapshotHistory struct {
 	c         *testproc.Cluster
 	rng       *rand.Rand
 	disk      *workload.Disk
@@ -87,15 +87,15 @@ type snapshotOf struct {
 	gone  bool
 }
 
-func newHistory(t *testing.T, c *testproc.Cluster) *history {
+func newHistory(t *testing.T, c *testproc.Cluster) *snapshotHistory {
 	createVolume(t, c, "old")
-	h := &history{c: c, rng: rand.New(rand.NewPCG(*seed, 0)), disk: workload.NewDisk(t.Context(), "old", 0, nbdAddresses(c))}
+	h := &snapshotHistory{c: c, rng: rand.New(rand.NewPCG(*seed, 0)), disk: workload.NewDisk(t.Context(), "old", 0, nbdAddresses(c))}
 	h.write(t, 0, snapPages)
 	return h
 }
 
 // write writes pages that lie together, 1 MiB at a time.
-func (h *history) write(t *testing.T, page, n int) {
+func (h *snapshotHistory) write(t *testing.T, page, n int) {
 	t.Helper()
 	for i := range n {
 		h.now[page+i] = h.moment
@@ -104,7 +104,7 @@ func (h *history) write(t *testing.T, page, n int) {
 }
 
 // copy writes to a disk what pages hold now.
-func (h *history) copy(t *testing.T, d *workload.Disk, page, n int) {
+func (h *snapshotHistory) copy(t *testing.T, d *workload.Disk, page, n int) {
 	t.Helper()
 	var b []byte
 	for i := page; i < page+n; i++ {
@@ -117,7 +117,7 @@ func (h *history) copy(t *testing.T, d *workload.Disk, page, n int) {
 }
 
 // writePlain makes a volume that holds the same and has no snapshots.
-func (h *history) writePlain(t *testing.T) {
+func (h *snapshotHistory) writePlain(t *testing.T) {
 	t.Helper()
 	createVolume(t, h.c, "plain")
 	d := workload.NewDisk(t.Context(), "plain", 0, nbdAddresses(h.c))
@@ -131,7 +131,7 @@ func pageOf(page, moment int) []byte {
 	return b
 }
 
-func (h *history) rewrite(t *testing.T) {
+func (h *snapshotHistory) rewrite(t *testing.T) {
 	t.Helper()
 	h.moment++
 	h.write(t, 0, snapHot)
@@ -140,7 +140,7 @@ func (h *history) rewrite(t *testing.T) {
 	}
 }
 
-func (h *history) snapshot(t *testing.T) {
+func (h *snapshotHistory) snapshot(t *testing.T) {
 	t.Helper()
 	s := snapshotOf{pages: h.now}
 	var made struct{ ID string }
@@ -149,14 +149,14 @@ func (h *history) snapshot(t *testing.T) {
 	h.snapshots = append(h.snapshots, s)
 }
 
-func (h *history) delete(t *testing.T, i int) {
+func (h *snapshotHistory) delete(t *testing.T, i int) {
 	t.Helper()
 	cairnJSON(t, h.c.Node("a1"), new(any), "volume", "delete", h.snapshots[i].id)
 	h.snapshots[i].gone = true
 }
 
 // distinct counts the versions of pages that the volume and its snapshots have.
-func (h *history) distinct() int {
+func (h *snapshotHistory) distinct() int {
 	type version struct{ page, moment int }
 	all := map[version]bool{}
 	for page, m := range h.now {
@@ -173,7 +173,7 @@ func (h *history) distinct() int {
 }
 
 // requireStored waits until both volumes take the space of what they have.
-func (h *history) requireStored(t *testing.T, when string) {
+func (h *snapshotHistory) requireStored(t *testing.T, when string) {
 	t.Helper()
 	want, began := int64(h.distinct())*snapPage, time.Now()
 	var old, plain struct {
@@ -205,7 +205,7 @@ func (c cost) readCalls(idleRate float64) float64 {
 
 // cost attaches a volume that nobody has used since the nodes were started, and
 // reads it page by page.
-func (h *history) cost(t *testing.T, name string) cost {
+func (h *snapshotHistory) cost(t *testing.T, name string) cost {
 	t.Helper()
 	before := usageOf(t, h.c)
 	d := workload.NewDisk(t.Context(), name, 0, nbdAddresses(h.c))
