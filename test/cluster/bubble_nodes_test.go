@@ -47,8 +47,6 @@ type bubble struct {
 // startBubble starts it; if it is to grow, only one node of each zone has its disk yet.
 func startBubble(t *testing.T, seed int, grows bool) *bubble {
 	b := &bubble{t: t, seed: uint64(seed), requests: semaphore.NewWeighted(bubbleClients)}
-	time.Sleep(time.Until(store.Epoch2020.AddDate(5, 0, 0))) // a bubble begins in 2000
-	t.Cleanup(func() { time.Sleep(time.Minute) })            // for calls that wait for an answer that was lost
 	b.Cluster = testcluster.Start(t, testcluster.Options{
 		Zones: 3, Nodes: 3, DownOut: 8 * time.Second, Equip: b.equip,
 		Machines: func() []store.Machine { return append(objects(), files.New()) },

@@ -1,11 +1,11 @@
 package cluster
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"runtime"
@@ -13,7 +13,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -22,18 +21,17 @@ import (
 
 var (
 	firstSeed = flag.Int("seed", 0, "the first seed of TestBubble")
-	seeds     = flag.Int("seeds", 118, "how many seeds TestBubble tries")
+	seeds     = flag.Int("seeds", 0, "how many seeds TestBubble tries; 0: up to two for each kill point")
 )
 
 // pointsVariable hands the kill points to the process of a seed.
 const pointsVariable = "CAIRN_TEST_KILLPOINTS"
 
 // TestBubble runs a cluster of nine nodes in a synctest bubble for each seed; see
-// docs/internals/testing.md. Each has a process of its own: channels that a sync.Pool keeps must
-// not pass from one bubble to another, and a panic or a hang is told with its seed.
+// docs/internals/testing.md. Each has a process of its own.
 func TestBubble(t *testing.T) {
 	if points := strings.Fields(os.Getenv(pointsVariable)); len(points) > 0 {
-		synctest.Test(t, func(t *testing.T) { runSeed(t, *firstSeed, points) })
+		enterBubble(t, func(t *testing.T) { runSeed(t, *firstSeed, points) })
 		return
 	}
 	t.Parallel()
@@ -45,8 +43,8 @@ func TestBubble(t *testing.T) {
 		promises int
 	)
 	try := func(t *testing.T, seed int) {
-		cmd := exec.Command(os.Args[0], "-test.run=^TestBubble$", "-test.v", "-test.timeout=2m", fmt.Sprint("-seed=", seed))
-		cmd.Env = append(os.Environ(), pointsVariable+"="+strings.Join(points, " "), "GOMAXPROCS=1", "GOGC=400")
+		cmd := ownProcess("TestBubble", fmt.Sprint("-seed=", seed))
+		cmd.Env = append(cmd.Env, pointsVariable+"="+strings.Join(points, " "))
 		out, err := cmd.CombinedOutput()
 		if err != nil {
 			t.Fatalf("%s\nseed %d: %v\nschedule: %v\nrepeat: go test ./test/cluster -run TestBubble -seed %[2]d -seeds 1 -count 20 -failfast",
@@ -60,17 +58,39 @@ func TestBubble(t *testing.T) {
 			kills[string(m[1])]++
 		}
 	}
-	var running errgroup.Group
-	running.SetLimit(runtime.GOMAXPROCS(0))
-	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
-		running.Go(func() error {
-			t.Run(fmt.Sprint(seed), func(t *testing.T) { try(t, seed) })
-			return nil
-		})
+	missed := func(point string) bool {
+		mu.Lock()
+		defer mu.Unlock()
+		return kills[point] == 0
 	}
-	require.NoError(t, running.Wait())
+	left := make([]int, cmp.Or(*seeds, 2*len(points)))
+	for i := range left {
+		left[i] = *firstSeed + i
+	}
+	tryIf := func(wanted func(seed int) bool) {
+		var running errgroup.Group
+		running.SetLimit(runtime.GOMAXPROCS(0))
+		var passedOver []int
+		for _, seed := range left {
+			if !wanted(seed) {
+				passedOver = append(passedOver, seed)
+				continue
+			}
+			running.Go(func() error {
+				t.Run(fmt.Sprint(seed), func(t *testing.T) { try(t, seed) })
+				return nil
+			})
+		}
+		require.NoError(t, running.Wait())
+		left = passedOver
+	}
+	// Each point gets one seed. The short form goes on only while a point has had no kill.
+	all := *seeds > 0 || os.Getenv("TEST_CAIRN_ALL") != ""
+	tryIf(func(seed int) bool { return all || seed < *firstSeed+len(points) })
+	tryIf(func(seed int) bool { return missed(points[seed%len(points)]) })
+	tryIf(func(int) bool { return slices.ContainsFunc(points, missed) })
 	t.Logf("%v of CPU; %d promises checked; kills: %v", cpu.Round(time.Second), promises, kills)
-	if *seeds >= 2*len(points) && !t.Failed() {
+	if (*seeds == 0 || *seeds >= 2*len(points)) && !t.Failed() {
 		require.Positive(t, promises, "no promise was checked")
 		require.Empty(t, slices.DeleteFunc(points, func(p string) bool { return kills[p] > 0 }),
 			"no node was killed at these points: have bubble.provoke lead there")

@@ -1,0 +1,46 @@
+package cluster
+
+import (
+	"os"
+	"os/exec"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/cairn-storage/cairn/store"
+)
+
+// virtualVariable is set in a process that runs one test in virtual time.
+const virtualVariable = "CAIRN_TEST_VIRTUAL"
+
+// inVirtualTime runs a top-level test in a synctest bubble, in parallel with others. Time advances
+// only while all goroutines wait, so the test must not use sockets, send requests without pauses,
+// or hang a call that holds a mutex.
+func inVirtualTime(t *testing.T, test func(*testing.T)) {
+	if os.Getenv(virtualVariable) != "" {
+		enterBubble(t, test)
+		return
+	}
+	t.Parallel()
+	out, err := ownProcess(t.Name()).CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+}
+
+// ownProcess returns a command that runs one test. Each bubble needs its own process, because
+// channels that a sync.Pool keeps must not leave the bubble that made them.
+func ownProcess(test string, flags ...string) *exec.Cmd {
+	cmd := exec.Command(os.Args[0], "-test.run=^"+test+"$", "-test.v", "-test.timeout=5m")
+	cmd.Args = append(cmd.Args, flags...)
+	cmd.Env = append(os.Environ(), virtualVariable+"=1", "GOMAXPROCS=1", "GOGC=400")
+	return cmd
+}
+
+func enterBubble(t *testing.T, test func(*testing.T)) {
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(store.Epoch2020.AddDate(5, 0, 0))) // a bubble begins in 2000
+		t.Cleanup(func() { time.Sleep(time.Minute) })            // for calls whose response was lost
+		test(t)
+	})
+}
