@@ -22,6 +22,10 @@ import (
 func TestAnHourOfFaults(t *testing.T) {
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
+	length := time.Hour
+	if testing.Short() {
+		length = 10 * time.Minute
+	}
 	synctest.Test(t, func(t *testing.T) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		c := newCluster(t, 3)
@@ -34,7 +38,7 @@ func TestAnHourOfFaults(t *testing.T) {
 		c.startAll()
 		s := NewSession(1)
 		var acked uint64
-		for start := time.Now(); time.Since(start) < time.Hour; {
+		for start := time.Now(); time.Since(start) < length; {
 			n := c.nodes[rng.IntN(3)]
 			undo := c.fault(rng, n)
 			for range 20 {

@@ -37,7 +37,7 @@ const impatience = 2 * time.Second
 func TestZoneIsCutOffUnderLoad(t *testing.T) {
 	t.Parallel()
 	c, cl := start(t, testcluster.Options{})
-	w := write(cl, 1)
+	w := writePaced(cl, 1, 100*time.Millisecond)
 	h, judge := record(t, c, 6)
 	require.NoError(t, putAt(c, "c1", h.ns, "before", patience))
 

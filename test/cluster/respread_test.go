@@ -16,7 +16,7 @@ func TestRebuiltShardsGoBackToTheirZone(t *testing.T) {
 	t.Parallel()
 	c, cl := start(t, testcluster.Options{DownOut: 2 * time.Second})
 	require.Zero(t, crowded(t, c))
-	w := write(cl, 2)
+	w := writePaced(cl, 2, 100*time.Millisecond)
 	w.await(t, 60)
 	c.Kill("b1")
 	c.Kill("b2")

@@ -21,7 +21,7 @@ func TestClients(t *testing.T) {
 	t.Run("boto3", func(t *testing.T) { testBoto(t, c) })
 	t.Run("nginx", func(t *testing.T) { testNginx(t, c) })
 	t.Run("migrate", func(t *testing.T) { testMigrate(t, c) })
-	t.Run("list-10000", func(t *testing.T) { testList(t, c) })
+	t.Run("list", func(t *testing.T) { testList(t, c) })
 	if *long {
 		testLong(t, c)
 	}

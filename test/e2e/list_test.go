@@ -17,9 +17,13 @@ import (
 	"github.com/cairn-storage/cairn/chaos/testproc"
 )
 
-// testList lists 10,000 keys: every one, once, in the order of their bytes.
+// testList lists several pages of keys, 10,000 with -long: every one, once, in the order of their bytes.
 func testList(t *testing.T, c *testproc.Cluster) {
-	const count, bucket = 10_000, "ten-thousand"
+	const bucket = "many-keys"
+	count := 3000
+	if *long {
+		count = 10_000
+	}
 	nodes := c.Nodes()
 	var gateways []sdk
 	for _, n := range nodes {
