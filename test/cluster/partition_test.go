@@ -57,7 +57,9 @@ func TestZoneIsCutOffUnderLoad(t *testing.T) {
 	}
 	asked.Wait()
 	c.Net.SetFaults(nil)
-	require.NoError(t, putAt(c, "c1", h.ns, "after", patience))
+	require.EventuallyWithT(t, func(collect *assert.CollectT) { // after a long cut, c1 rejects writes until it hears from a leader
+		require.NoError(collect, putAt(c, "c1", h.ns, "after", patience))
+	}, patience, 100*time.Millisecond)
 	judge()
 	l := w.stop()
 	require.Empty(t, l.failed)
