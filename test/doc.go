@@ -10,6 +10,7 @@
 //	console     the web console, over HTTP and in a browser
 //	docs        the links and commands of the manual
 //	layers      the import rules between folders
+//	report      shortens the output of go test, and lists skipped tests
 //	sabotage    mutation tests: breaks one line and expects a named test to fail
 //	tools       a separate module that pins the linter and other tools
 //

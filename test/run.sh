@@ -17,6 +17,11 @@ done
 export TEST_CAIRN_WEB=${TEST_CAIRN_WEB:-${XDG_CACHE_HOME:-$HOME/.cache}/cairn-test-web}
 export GOFLAGS CGO_ENABLED=0 GOGC=400 AWS_EC2_METADATA_DISABLED=true
 
+# The tests run aws hundreds of times, and pyenv's shim adds half to the time of its start.
+if aws=$(pyenv which aws 2>/dev/null) && [[ $(command -v aws) == */shims/aws ]]; then
+	PATH=$(dirname "$aws"):$PATH
+fi
+
 # The concurrent core, which `make test` runs a second time, with -short, under the race detector.
 core=(
 	./node/raftgroup/... ./node/raftlog/... ./node/blob/... ./node/data/... ./node/journal/...
@@ -26,12 +31,15 @@ core=(
 
 tmp=$(mktemp -d)
 trap 'wait; rm -r "$tmp"' EXIT
+skips=$tmp/skips
+touch "$skips"
 
 # step NAME COMMAND... runs a command, prefixes its output and records whether it failed.
 # A failure does not stop the other steps.
 step() {
 	local name=$1 result=passed TIMEFORMAT='%0R s, %0U+%0S s of CPU'
 	shift
+	printf '== %-10s started (at %d s)\n' "$name" $SECONDS
 	{ time "$@" 2>&1; } 2>"$tmp/$name.time" | sed -u "/\[no test files\]$/d; s/^/$name: /" | tee -a "$tmp/log" || result=FAILED
 	printf '== %-10s %s in %s (at %d s)\n' "$name" $result "$(<"$tmp/$name.time")" $SECONDS | tee -a "$tmp/summary"
 }
@@ -39,9 +47,20 @@ step() {
 # except PATTERN... lists the module's packages that match no pattern.
 except() { go list ./... | grep -vxFf <(go list "$@"); }
 
+# report TOTAL turns verbose test output into numbered results, and records skipped tests.
+report() { "$tmp/report" -total "$1" -skips "$skips"; }
+
+# cachedtest FLAG... PACKAGE... runs go test. A flag's value must follow an equals sign.
+cachedtest() {
+	local total
+	total=$(printf '%s\n' "$@" | grep -v '^-' | xargs go list -e | wc -l)
+	go test -v -vet=off "$@" | report "$total"
+}
+
 # gotest runs tests afresh. The time limit is for hangs, and leaves room for a slow machine.
-gotest() { go test -vet=off -count=1 -timeout 60m -exec "$PWD/test/isolate.sh" "$@"; }
+gotest() { cachedtest -count=1 -timeout=60m -exec="$PWD/test/isolate.sh" "$@"; }
 racetest() { CGO_ENABLED=1 gotest -race "$@"; }
+e2e() { test/e2e/run.sh "$tmp/e2e.test" "$@" | report "$("$tmp/e2e.test" -test.list '^Test' | wc -l)"; }
 
 format() {
 	local files
@@ -55,7 +74,7 @@ generated() { go run -C test/tools ./protogen -check ../../proto && test/templ.s
 # types checks the JSDoc annotations of the console's modules.
 types() {
 	local tsc=$TEST_CAIRN_WEB/node_modules/.bin/tsc
-	[ -x "$tsc" ] || { echo "skipped: make test installs TypeScript, with npm"; return; }
+	[ -x "$tsc" ] || { echo "JSDoc types: make test installs TypeScript, with npm" >>"$skips"; return; }
 	nice "$tsc" --project server/console/ui/static
 }
 
@@ -92,35 +111,42 @@ build() {
 uncached=(./test/layers ./test/sabotage ./test/docs)
 clusters=(./test/cluster ./test/compat ./test/console ./test/e2e)
 
+go build -o "$tmp/report" ./test/report
+
 # Only work of low priority runs beside the end-to-end tests: their dozens of processes would
 # starve other tests. Steps that need the same packages follow each other, because two go
 # commands would both compile them.
 case $target in
 check)
 	# -exec would turn the test cache off, so these tests share one mount namespace.
-	step unit go test -vet=off -short $(except "${uncached[@]}" "${clusters[@]}")
+	step unit cachedtest -short $(except "${uncached[@]}" "${clusters[@]}")
 	step tree gotest -short "${uncached[@]}"
 	static_checks
 	;;
 test)
 	build
-	step e2e test/e2e/run.sh "$tmp/e2e.test" &
+	step e2e e2e &
 	step compile compile ./...
 	CGO_ENABLED=1 step build-race compile -race "${core[@]}"
 	static_checks
 	wait
-	step cluster gotest -parallel 4 ./test/cluster ./test/compat &
-	step race racetest -short "${core[@]}" &
+	{
+		step cluster gotest -parallel=4 ./test/cluster
+		step console gotest -parallel=2 ./test/console
+	} &
+	{
+		skips=/dev/null step race racetest -short "${core[@]}" # unit runs the tests that -short skips
+		step compat gotest -parallel=4 ./test/compat
+	} &
 	step unit gotest $(except "${clusters[@]}")
 	wait
-	step console gotest -parallel 2 ./test/console
 	;;
 test-all)
 	export TEST_CAIRN_ALL=1 TEST_CAIRN_TOOLS=${TEST_CAIRN_TOOLS:-${XDG_CACHE_HOME:-$HOME/.cache}/cairn-test-tools}
 	build
 	export TEST_CAIRN_DIST=$tmp/dist
 	step build-dist go build -C deploy/dist -o "$TEST_CAIRN_DIST"
-	step e2e test/e2e/run.sh "$tmp/e2e.test" -long -rebuild 1024 -movement 2048 &
+	step e2e e2e -long -rebuild 1024 -movement 2048 &
 	CGO_ENABLED=1 step build-race compile -race ./...
 	static_checks
 	wait
@@ -128,7 +154,7 @@ test-all)
 	step mutations go run ./test/sabotage
 	step fuzz test/fuzz.sh
 	wait
-	step console gotest -parallel 2 ./test/console
+	step console gotest -parallel=2 ./test/console
 	step kubernetes gotest ./test/kubernetes
 	step chaos chaos
 	;;
@@ -138,6 +164,10 @@ test-all)
 	;;
 esac
 
+if [ -s "$skips" ]; then
+	printf '\nSkipped:\n'
+	sort -u "$skips" | sed 's/^/  /'
+fi
 echo
 cat "$tmp/summary"
 if grep -q FAILED "$tmp/summary"; then
@@ -146,8 +176,4 @@ if grep -q FAILED "$tmp/summary"; then
 	grep -E -e '--- FAIL|: FAIL\s' "$tmp/log" | head -n 12 || true
 	exit 1
 fi
-if [ "$(id -u)" = 0 ] && [ -c /dev/fuse ]; then
-	echo "all passed in $SECONDS s"
-else
-	echo "all that ran passed in $SECONDS s; tests of mounts were skipped, as they need root and /dev/fuse"
-fi
+echo "all passed in $SECONDS s; $(sort -u "$skips" | wc -l) skipped tests are listed above"

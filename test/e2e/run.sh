@@ -1,19 +1,20 @@
 #!/usr/bin/env bash
 # Runs the tests of a compiled test binary side by side, each in a process and in namespaces of
 # its own: test/e2e/run.sh BINARY [TEST FLAG...]
+# The output is that of `go test -v`, with a result line for each test. test/report shortens it.
 set -euo pipefail
 cd "$(dirname "$0")"
 unset GOGC # the nodes collect garbage as they do in production, and the tests check their memory
 
-# one NAME BINARY FLAG... runs one test, and prints its log only if it fails.
+# one NAME BINARY FLAG... runs one test. The lock keeps its output in one piece.
 one() {
 	local name=$1 log result=ok times TIMEFORMAT='%0R s, %0U+%0S s of CPU'
 	shift
 	log=$(mktemp)
-	times=$({ time ../isolate.sh --net "$@" -test.run "^$name\$" -test.parallel 4 -test.timeout 60m >"$log" 2>&1; } 2>&1) || result=FAIL
-	[ $result != FAIL ] || cat "$log"
+	times=$({ time ../isolate.sh --net "$@" -test.run "^$name\$" -test.v -test.parallel 4 -test.timeout 60m >"$log" 2>&1; } 2>&1) || result=FAIL
+	printf '\n%-4s\ttest/e2e\t%s (%s)\n' $result "$name" "$times" >>"$log"
+	flock "$1" cat "$log"
 	rm "$log"
-	printf '%-4s %s (%s)\n' $result "$name" "$times"
 	[ $result != FAIL ]
 }
 export -f one
