@@ -36,8 +36,9 @@ func (b *breaking) Get(ctx context.Context, key string, buf []byte) ([]byte, err
 	return b.Dir.Get(ctx, key, buf)
 }
 
-func TestRestoreRefusals(t *testing.T) {
-	t.Parallel()
+func TestRestoreRefusals(t *testing.T) { inVirtualTime(t, testRestoreRefusals) }
+
+func testRestoreRefusals(t *testing.T) {
 	d, ctx := startDrill(t, 1), t.Context()
 	const users = 12 // more than a page
 	for i := range users {
@@ -112,7 +113,10 @@ func (f interrupted) Call(ctx context.Context, to placement.NodeID, m fabric.Met
 }
 
 func TestBackupPinsAnewWhenTheRootChanges(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testBackupPinsAnewWhenTheRootChanges)
+}
+
+func testBackupPinsAnewWhenTheRootChanges(t *testing.T) {
 	d := startDrill(t, 1)
 	n, before := d.Node("a1"), d.backUp(func(backup.Object) {})
 	var mu sync.Mutex

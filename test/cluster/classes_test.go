@@ -24,8 +24,9 @@ import (
 
 // S3-05: each class is on its disks. The one-zone class survives a node and is lost with
 // its zone; the others survive that zone and one more node.
-func TestClassesAreKeptApart(t *testing.T) {
-	t.Parallel()
+func TestClassesAreKeptApart(t *testing.T) { inVirtualTime(t, testClassesAreKeptApart) }
+
+func testClassesAreKeptApart(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{Machines: objects, Configure: func(cfg *config.Config) {
 		cfg.OneZone = "b"
 		cfg.Disks = append(cfg.Disks, config.Disk{Path: filepath.Join(cfg.Dir, "archive"), Bytes: 1 << 30, Class: "archive"})
@@ -74,7 +75,10 @@ func TestClassesAreKeptApart(t *testing.T) {
 
 // Archive disks that come later are told of, taken up by a plan, and drained onto their like.
 func TestArchiveDisksAreAddedAndDrained(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testArchiveDisksAreAddedAndDrained)
+}
+
+func testArchiveDisksAreAddedAndDrained(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{Zones: 3, Nodes: 1, Machines: func() []store.Machine { return append(objects(), blocks.New()) }})
 	for _, name := range c.Names() {
 		c.Kill(name)

@@ -149,8 +149,9 @@ func TestGroupAheadIsRewound(t *testing.T) {
 }
 
 // A node that resigns leads nothing when the call returns, and each group has a leader.
-func TestResign(t *testing.T) {
-	t.Parallel()
+func TestResign(t *testing.T) { inVirtualTime(t, testResign) }
+
+func testResign(t *testing.T) {
 	c := startClocked(t)
 	resigned := 0
 	for _, name := range c.Names() {

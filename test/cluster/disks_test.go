@@ -50,8 +50,9 @@ func putBlobs(t *testing.T, c *testcluster.Cluster, name string, n int) (blobs [
 
 // A disk says that it has failed, and its node runs on. What it had is rebuilt
 // elsewhere.
-func TestFailedDiskIsGivenUp(t *testing.T) {
-	t.Parallel()
+func TestFailedDiskIsGivenUp(t *testing.T) { inVirtualTime(t, testFailedDiskIsGivenUp) }
+
+func testFailedDiskIsGivenUp(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{Machines: objects, DownOut: time.Second})
 	blobs := putBlobs(t, c, "a1", 50)
 	id, d := diskOf(c, "b1")
@@ -70,8 +71,9 @@ func TestFailedDiskIsGivenUp(t *testing.T) {
 
 // The node of a draining disk dies: the disk is given up like any other. When it comes
 // back, it drains.
-func TestDrainingDiskIsGivenUp(t *testing.T) {
-	t.Parallel()
+func TestDrainingDiskIsGivenUp(t *testing.T) { inVirtualTime(t, testDrainingDiskIsGivenUp) }
+
+func testDrainingDiskIsGivenUp(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{Machines: objects, DownOut: time.Second})
 	id, _ := diskOf(c, "b1")
 	require.NoError(t, c.Node("a1").Root().Propose(context.Background(), &pb.RootCommand{Cmd: &pb.RootCommand_SetDisk{
@@ -90,8 +92,9 @@ func TestDrainingDiskIsGivenUp(t *testing.T) {
 
 // A disk is full, and another zone was away. What was written meanwhile comes home all
 // the same, to other disks.
-func TestFullDiskHoldsNothingUp(t *testing.T) {
-	t.Parallel()
+func TestFullDiskHoldsNothingUp(t *testing.T) { inVirtualTime(t, testFullDiskHoldsNothingUp) }
+
+func testFullDiskHoldsNothingUp(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{Machines: objects})
 	_, d := diskOf(c, "c2")
 	d.Took(1 << 30) // as by a journal that has grown
@@ -109,8 +112,9 @@ func TestFullDiskHoldsNothingUp(t *testing.T) {
 
 // A whole zone is full. Writes are refused until it has room, because a blob in a fallback group
 // would survive less and could not be moved back.
-func TestFullZoneAddsNoGroups(t *testing.T) {
-	t.Parallel()
+func TestFullZoneAddsNoGroups(t *testing.T) { inVirtualTime(t, testFullZoneAddsNoGroups) }
+
+func testFullZoneAddsNoGroups(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{Machines: objects})
 	groups := len(c.Node("a1").Root().View().PGs())
 	room := func(n int64) {

@@ -79,7 +79,10 @@ func TestBackfillWaitsForAJournaledBlobOnAbsentDisks(t *testing.T) {
 }
 
 func TestTombstoneDoesNotEndAJournaledBlob(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testTombstoneDoesNotEndAJournaledBlob)
+}
+
+func testTombstoneDoesNotEndAJournaledBlob(t *testing.T) {
 	c, blob, _ := startWithJournaledBlob(t)
 	id, d := diskOf(c.Cluster, "a1")
 	slot := slices.Index(c.group(blob).Holders, id)

@@ -18,6 +18,10 @@ import (
 
 // c1 loses its vote to c2 while it is down, so its log lacks the new keys. Then it alone survives.
 func TestRecoveryFromAFormerVoterKeepsReplicatedKeys(t *testing.T) {
+	inVirtualTime(t, testRecoveryFromAFormerVoterKeepsReplicatedKeys)
+}
+
+func testRecoveryFromAFormerVoterKeepsReplicatedKeys(t *testing.T) {
 	l := startLossDrill(t, testcluster.Options{DownOut: 2 * time.Second})
 	ctx := t.Context()
 	l.Grow("c", 2)
@@ -50,6 +54,10 @@ func TestRecoveryFromAFormerVoterKeepsReplicatedKeys(t *testing.T) {
 
 // c1 loses its votes to c2, deletes its metadata replicas, and later gets the votes back.
 func TestFormerVoterDeletesItsReplicasAndCanVoteAgain(t *testing.T) {
+	inVirtualTime(t, testFormerVoterDeletesItsReplicasAndCanVoteAgain)
+}
+
+func testFormerVoterDeletesItsReplicasAndCanVoteAgain(t *testing.T) {
 	var age atomic.Int64
 	l := startLossDrill(t, testcluster.Options{DownOut: 2 * time.Second, Equip: func(_ string, o *node.Options) {
 		o.FormerReplicaAge = time.Duration(age.Load())

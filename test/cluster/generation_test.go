@@ -35,7 +35,6 @@ type lossDrill struct {
 var lossyRequest = recovery.Request{Lost: []string{"a1", "b1"}, AcceptLoss: true}
 
 func startLossDrill(t *testing.T, o testcluster.Options) *lossDrill {
-	t.Parallel()
 	o.Zones, o.Nodes, o.Machines = 3, 1, allMachines
 	return &lossDrill{testcluster.Start(t, o), t}
 }
@@ -180,6 +179,10 @@ func (i issued) requireAbove(t *testing.T, lost issued) {
 
 // The recovery breaks off when the root group has its new voters, and the coordinator crashes.
 func TestRecoveryWithLossIssuesNoNumberTwice(t *testing.T) {
+	inVirtualTime(t, testRecoveryWithLossIssuesNoNumberTwice)
+}
+
+func testRecoveryWithLossIssuesNoNumberTwice(t *testing.T) {
 	var interrupt atomic.Pointer[context.CancelFunc]
 	l := startLossDrill(t, testcluster.Options{Equip: func(_ string, o *node.Options) {
 		o.Killpoint = func(point string) {
@@ -225,6 +228,10 @@ func TestRecoveryWithLossIssuesNoNumberTwice(t *testing.T) {
 
 // a2 has no replica. Its map is ahead of the log that the root group goes on from.
 func TestSurvivorsKeepAndReloadTheirMaps(t *testing.T) {
+	inVirtualTime(t, testSurvivorsKeepAndReloadTheirMaps)
+}
+
+func testSurvivorsKeepAndReloadTheirMaps(t *testing.T) {
 	l := startLossDrill(t, testcluster.Options{})
 	l.addGateway()
 	settings, revoked := l.create("a1", store.NameBucket, "settings"), l.create("a1", store.NameBucket, "revoked")
@@ -254,6 +261,10 @@ func TestSurvivorsKeepAndReloadTheirMaps(t *testing.T) {
 
 // Only the lost entries knew of a2, and only a2's map of a bucket.
 func TestNodeThatJoinedInLostEntriesStaysAMember(t *testing.T) {
+	inVirtualTime(t, testNodeThatJoinedInLostEntriesStaysAMember)
+}
+
+func testNodeThatJoinedInLostEntriesStaysAMember(t *testing.T) {
 	l := startLossDrill(t, testcluster.Options{})
 	l.fallBehind()
 	l.addGateway()
@@ -276,6 +287,10 @@ func TestNodeThatJoinedInLostEntriesStaysAMember(t *testing.T) {
 }
 
 func TestOnlyAProvenDeletionMakesBlobsDead(t *testing.T) {
+	inVirtualTime(t, testOnlyAProvenDeletionMakesBlobsDead)
+}
+
+func testOnlyAProvenDeletionMakesBlobsDead(t *testing.T) {
 	l := startLossDrill(t, testcluster.Options{})
 	l.fallBehind()
 	lost := l.bucket("a1", "lost")
@@ -298,6 +313,10 @@ func TestOnlyAProvenDeletionMakesBlobsDead(t *testing.T) {
 }
 
 func TestRecoveryWithLossFinalizesAnUpgrade(t *testing.T) {
+	inVirtualTime(t, testRecoveryWithLossFinalizesAnUpgrade)
+}
+
+func testRecoveryWithLossFinalizesAnUpgrade(t *testing.T) {
 	l := startLossDrill(t, testcluster.Options{Configure: func(c *config.Config) { c.MaxVersion = version.V3 }})
 	l.fallBehind()
 	lost := l.bucket("a1", "lost")
@@ -328,6 +347,10 @@ func (l *lossDrill) cutOff(pass ...fabric.Method) {
 
 // The given-up majority cannot call the survivor, so only the survivor can tell it.
 func TestGivenUpNodesStopWhenASurvivorReachesThem(t *testing.T) {
+	inVirtualTime(t, testGivenUpNodesStopWhenASurvivorReachesThem)
+}
+
+func testGivenUpNodesStopWhenASurvivorReachesThem(t *testing.T) {
 	stopped := make(chan error, 2)
 	l := startLossDrill(t, testcluster.Options{Equip: func(_ string, o *node.Options) {
 		o.OnFatal = func(err error) { stopped <- err }
@@ -359,6 +382,10 @@ func TestGivenUpNodesStopWhenASurvivorReachesThem(t *testing.T) {
 }
 
 func TestBothRecoveredHalvesReportTheSplit(t *testing.T) {
+	inVirtualTime(t, testBothRecoveredHalvesReportTheSplit)
+}
+
+func testBothRecoveredHalvesReportTheSplit(t *testing.T) {
 	l := startLossDrill(t, testcluster.Options{Equip: func(name string, o *node.Options) {
 		o.OnFatal = func(err error) { t.Errorf("%s has stopped: %v", name, err) }
 	}})

@@ -20,7 +20,10 @@ func (c *scrubbed) slots(blob store.BlobID) uint16 {
 // what is referred to stays. The zone comes back with shards enough to restore the
 // deleted blob: it goes there too, and nobody takes it for missing.
 func TestZoneMissesADeletionAndACollection(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testZoneMissesADeletionAndACollection)
+}
+
+func testZoneMissesADeletionAndACollection(t *testing.T) {
 	c := startScrubbed(t, 0)
 	kept, deleted, orphan := c.object("kept", 10_000), c.object("deleted", 10_000), c.blob("never", 10_000).Blob
 	want := c.read("kept")
@@ -46,8 +49,9 @@ func TestZoneMissesADeletionAndACollection(t *testing.T) {
 }
 
 // All nodes die right after they have handed out numbers, and none is handed out again.
-func TestNumbersOutliveAllNodes(t *testing.T) {
-	t.Parallel()
+func TestNumbersOutliveAllNodes(t *testing.T) { inVirtualTime(t, testNumbersOutliveAllNodes) }
+
+func testNumbersOutliveAllNodes(t *testing.T) {
 	c := startScrubbed(t, 0)
 	writers := func() (all []uint32) {
 		for _, name := range c.Names() {

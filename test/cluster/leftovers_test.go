@@ -18,8 +18,9 @@ import (
 
 // What a failed put left is damaged, with its header or without: that calls for no repair.
 // What is referred to, or may have been acknowledged, is reported as lost.
-func TestDamagedRemnantsAreNotLosses(t *testing.T) {
-	t.Parallel()
+func TestDamagedRemnantsAreNotLosses(t *testing.T) { inVirtualTime(t, testDamagedRemnantsAreNotLosses) }
+
+func testDamagedRemnantsAreNotLosses(t *testing.T) {
 	c := startScrubbed(t, 0)
 	damaging, damaged := context.WithCancel(t.Context())
 	c.Net.SetFaults(func(_, _ placement.NodeID, m fabric.Method) fabric.Fault {
@@ -56,7 +57,10 @@ func TestDamagedRemnantsAreNotLosses(t *testing.T) {
 // Disks that missed a deletion find their shards of that blob damaged. The tombstones of the
 // other disks show that there is nothing to repair, however many disks have a mark.
 func TestDamageToDeletedBlobsNeedsNoRepair(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testDamageToDeletedBlobsNeedsNoRepair)
+}
+
+func testDamageToDeletedBlobsNeedsNoRepair(t *testing.T) {
 	c := startScrubbed(t, 0)
 	var blobs []store.BlobID
 	for _, marks := range []int{1, 4} {
@@ -85,8 +89,9 @@ func TestDamageToDeletedBlobsNeedsNoRepair(t *testing.T) {
 
 // All that is left of a blob is a mark on a disk that has another slot by now. It tells no owner,
 // and must not keep a slot of its placement group from being filled.
-func TestMarkOfAStrayStopsNoFill(t *testing.T) {
-	t.Parallel()
+func TestMarkOfAStrayStopsNoFill(t *testing.T) { inVirtualTime(t, testMarkOfAStrayStopsNoFill) }
+
+func testMarkOfAStrayStopsNoFill(t *testing.T) {
 	c := startWithBucket(t, testcluster.Options{Machines: objects, DownOut: 2 * time.Second})
 	blob := c.blob("never", 1<<20).Blob
 	for slot := range 6 {
@@ -103,8 +108,9 @@ func TestMarkOfAStrayStopsNoFill(t *testing.T) {
 }
 
 // A comparison does not blame a disk for a shard that is on its way.
-func TestOwedShardsAreNotFindings(t *testing.T) {
-	t.Parallel()
+func TestOwedShardsAreNotFindings(t *testing.T) { inVirtualTime(t, testOwedShardsAreNotFindings) }
+
+func testOwedShardsAreNotFindings(t *testing.T) {
 	c := startScrubbed(t, 0)
 	c.Net.SetFaults(func(_, _ placement.NodeID, m fabric.Method) fabric.Fault {
 		return fabric.Fault{DropRequest: m == rpc.FillRepair.Number}

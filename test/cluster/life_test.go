@@ -14,8 +14,9 @@ import (
 // A node loses its metadata, which had an object that was acknowledged, and keeps its
 // identity. With the one that had missed the object it would be a majority, and the
 // object would be gone. It has no vote, and no life in common with its former self.
-func TestLostLogDoesNotVote(t *testing.T) {
-	t.Parallel()
+func TestLostLogDoesNotVote(t *testing.T) { inVirtualTime(t, testLostLogDoesNotVote) }
+
+func testLostLogDoesNotVote(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{Zones: 3, Nodes: 1, Machines: objects})
 	row, err := c.Node("a1").Store().CreateName(context.Background(), store.Name{Kind: store.NameBucket, Name: "lost", Owner: "o"})
 	require.NoError(t, err)
@@ -50,8 +51,9 @@ func TestLostLogDoesNotVote(t *testing.T) {
 
 // The node that the cluster began with loses its metadata. It joins the others again
 // and begins nothing.
-func TestFounderBeginsOnce(t *testing.T) {
-	t.Parallel()
+func TestFounderBeginsOnce(t *testing.T) { inVirtualTime(t, testFounderBeginsOnce) }
+
+func testFounderBeginsOnce(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{Zones: 3, Nodes: 1, Machines: objects})
 	row, err := c.Node("a1").Store().CreateName(context.Background(), store.Name{Kind: store.NameBucket, Name: "once", Owner: "o"})
 	require.NoError(t, err)

@@ -237,7 +237,10 @@ func TestDisksAtTheWrongPaths(t *testing.T) {
 
 // Directories of one filesystem are one disk, for space and for what the data survives.
 func TestDisksOnOneFilesystemCountOnce(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testDisksOnOneFilesystemCountOnce)
+}
+
+func testDisksOnOneFilesystemCountOnce(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{Zones: 1, Nodes: 1, Machines: objects, Configure: func(cfg *config.Config) {
 		cfg.Disks = nil
 		for i := range 4 {

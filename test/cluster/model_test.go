@@ -19,8 +19,9 @@ import (
 // TestEngineAgainstMemory runs one random history on the engine and on the store
 // in memory, while nodes of the engine die and come back, and compares every
 // answer.
-func TestEngineAgainstMemory(t *testing.T) {
-	t.Parallel()
+func TestEngineAgainstMemory(t *testing.T) { inVirtualTime(t, testEngineAgainstMemory) }
+
+func testEngineAgainstMemory(t *testing.T) {
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
 	rng := rand.New(rand.NewPCG(seed, 0))

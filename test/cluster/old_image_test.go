@@ -64,8 +64,9 @@ func (c *imaged) rejoin(name string) {
 
 // A whole node is rolled back to before a write that it acknowledged. With the node that missed
 // the write it would be a majority, and the write would be gone.
-func TestOldImageDoesNotVote(t *testing.T) {
-	t.Parallel()
+func TestOldImageDoesNotVote(t *testing.T) { inVirtualTime(t, testOldImageDoesNotVote) }
+
+func testOldImageDoesNotVote(t *testing.T) {
 	c := startImaged(t)
 	former, rollBack := c.Incarnation("c1"), c.image("c1")
 	require.Eventually(t, func() bool { return votesOnlyAs(c.Cluster, "c1") }, patience, 50*time.Millisecond)
@@ -100,8 +101,9 @@ func TestOldImageDoesNotVote(t *testing.T) {
 }
 
 // The image is of an incarnation that has been succeeded since.
-func TestImageOfAFormerIncarnation(t *testing.T) {
-	t.Parallel()
+func TestImageOfAFormerIncarnation(t *testing.T) { inVirtualTime(t, testImageOfAFormerIncarnation) }
+
+func testImageOfAFormerIncarnation(t *testing.T) {
 	c := startImaged(t)
 	image := filepath.Join(t.TempDir(), "image")
 	restart(c.Cluster, "c1", func() {
@@ -117,8 +119,9 @@ func TestImageOfAFormerIncarnation(t *testing.T) {
 }
 
 // All nodes start once without their metadata mounted. When it is, they go on with it.
-func TestUnmountedMetadataComesBack(t *testing.T) {
-	t.Parallel()
+func TestUnmountedMetadataComesBack(t *testing.T) { inVirtualTime(t, testUnmountedMetadataComesBack) }
+
+func testUnmountedMetadataComesBack(t *testing.T) {
 	c := startImaged(t)
 	require.NoError(t, putAt(c.Cluster, "a1", c.ns, "before", patience))
 	meta := func(name string) string { return filepath.Join(c.Config(name).Dir, "meta") }
@@ -144,8 +147,9 @@ func TestUnmountedMetadataComesBack(t *testing.T) {
 }
 
 // A data disk comes back without its newest shard. At no moment may the status count on that shard.
-func TestOldDiskImageIsNotCountedOn(t *testing.T) {
-	t.Parallel()
+func TestOldDiskImageIsNotCountedOn(t *testing.T) { inVirtualTime(t, testOldDiskImageIsNotCountedOn) }
+
+func testOldDiskImageIsNotCountedOn(t *testing.T) {
 	c := startWithBucket(t, testcluster.Options{Zones: 3, Nodes: 1, Machines: objects})
 	path, image := c.DiskPath("c1"), filepath.Join(t.TempDir(), "image")
 	restart(c.Cluster, "c1", func() { require.NoError(t, os.CopyFS(image, os.DirFS(path))) })

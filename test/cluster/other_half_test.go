@@ -115,6 +115,10 @@ func (f *forkDrill) requireRecoveredHistory() {
 }
 
 func TestNodesThatJoinedTheOtherHalfStop(t *testing.T) {
+	inVirtualTime(t, testNodesThatJoinedTheOtherHalfStop)
+}
+
+func testNodesThatJoinedTheOtherHalfStop(t *testing.T) {
 	f := startForkDrill(t)
 	f.recoverAt("c1")
 	require.NoError(t, putAt(f.Cluster, "c1", f.ns, "after", patience))
@@ -145,6 +149,10 @@ func TestNodesThatJoinedTheOtherHalfStop(t *testing.T) {
 
 // The other half reaches c1 when the recovery has fenced the named nodes, and no map says so yet.
 func TestNoRaftCallOfTheOtherHalfPassesDuringARecovery(t *testing.T) {
+	inVirtualTime(t, testNoRaftCallOfTheOtherHalfPassesDuringARecovery)
+}
+
+func testNoRaftCallOfTheOtherHalfPassesDuringARecovery(t *testing.T) {
 	f := startForkDrill(t)
 	c1 := f.Node("c1")
 	lastIndexes := func() (indexes []uint64) {
@@ -178,6 +186,10 @@ func TestNoRaftCallOfTheOtherHalfPassesDuringARecovery(t *testing.T) {
 
 // The other half has no Raft call to make, as when it has moved the survivors' votes.
 func TestAnyCallToASurvivorStopsTheOtherHalf(t *testing.T) {
+	inVirtualTime(t, testAnyCallToASurvivorStopsTheOtherHalf)
+}
+
+func testAnyCallToASurvivorStopsTheOtherHalf(t *testing.T) {
 	f := startForkDrill(t)
 	f.recoverAt("c1")
 	c1, a2 := f.Node("c1").ID(), f.Node("a2")
@@ -202,6 +214,10 @@ func (l *lossDrill) crashWithTail(change func()) {
 }
 
 func TestDeletionThatASurvivorSawOutlastsAnUnappliedCreation(t *testing.T) {
+	inVirtualTime(t, testDeletionThatASurvivorSawOutlastsAnUnappliedCreation)
+}
+
+func testDeletionThatASurvivorSawOutlastsAnUnappliedCreation(t *testing.T) {
 	l := startLossDrill(t, testcluster.Options{})
 	l.addGateway()
 	var revoked, kept store.Name
@@ -221,6 +237,10 @@ func TestDeletionThatASurvivorSawOutlastsAnUnappliedCreation(t *testing.T) {
 
 // An interrupted recovery has reached c1 only, and the next one loses no entry.
 func TestRecoveryCompletesAGenerationThatOneSurvivorRecorded(t *testing.T) {
+	inVirtualTime(t, testRecoveryCompletesAGenerationThatOneSurvivorRecorded)
+}
+
+func testRecoveryCompletesAGenerationThatOneSurvivorRecorded(t *testing.T) {
 	l := startLossDrill(t, testcluster.Options{})
 	ns := l.bucket("a1", "b")
 	l.fallBehind()

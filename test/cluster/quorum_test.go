@@ -56,7 +56,10 @@ func awaitVoters(t *testing.T, c *testcluster.Cluster, at string, want ...string
 
 // Only the last survivor has the latest writes, and the others cannot copy them before the recovery.
 func TestRecoveryTakesTheMostAdvancedLog(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testRecoveryTakesTheMostAdvancedLog)
+}
+
+func testRecoveryTakesTheMostAdvancedLog(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{Machines: objects})
 	ns := newBucketAt(t, c, "a1")
 	c.Kill("b2")
@@ -125,7 +128,10 @@ func TestRecoveryReportsBlobsWithTooFewShards(t *testing.T) {
 }
 
 func TestRecoveryFromOneOfThreeNeedsConsent(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testRecoveryFromOneOfThreeNeedsConsent)
+}
+
+func testRecoveryFromOneOfThreeNeedsConsent(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{Zones: 3, Nodes: 1, Machines: objects})
 	ns := newBucketAt(t, c, "c1")
 	require.NoError(t, putAt(c, "c1", ns, "early", patience))
@@ -156,7 +162,10 @@ func TestRecoveryFromOneOfThreeNeedsConsent(t *testing.T) {
 }
 
 func TestAVoterThatStaysDownIsReplacedAndCanBeRemoved(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testAVoterThatStaysDownIsReplacedAndCanBeRemoved)
+}
+
+func testAVoterThatStaysDownIsReplacedAndCanBeRemoved(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{Zones: 3, Nodes: 1, Machines: objects, DownOut: 2 * time.Second})
 	c.Grow("c", 2)
 	c.WaitReady()
@@ -176,8 +185,9 @@ func TestAVoterThatStaysDownIsReplacedAndCanBeRemoved(t *testing.T) {
 	require.Nil(t, c.Node("a1").Root().View().NodeNamed("c1"))
 }
 
-func TestLeadersAreSpreadAgain(t *testing.T) {
-	t.Parallel()
+func TestLeadersAreSpreadAgain(t *testing.T) { inVirtualTime(t, testLeadersAreSpreadAgain) }
+
+func testLeadersAreSpreadAgain(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{Zones: 1, Nodes: 1, Machines: objects, Configure: func(c *config.Config) { c.MetaGroups = 6 }})
 	c.Grow("b", 1)
 	c.Grow("c", 1)
@@ -191,8 +201,9 @@ func TestLeadersAreSpreadAgain(t *testing.T) {
 	}, 2*patience, 500*time.Millisecond)
 }
 
-func TestBackupsRunOnASchedule(t *testing.T) {
-	t.Parallel()
+func TestBackupsRunOnASchedule(t *testing.T) { inVirtualTime(t, testBackupsRunOnASchedule) }
+
+func testBackupsRunOnASchedule(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "not-mounted")
 	c := testcluster.Start(t, testcluster.Options{Zones: 3, Nodes: 1, Machines: objects, Configure: func(c *config.Config) {
 		c.Backup = config.Backup{Target: dir, Interval: 2 * time.Second, Keep: 2}

@@ -160,7 +160,10 @@ func TestFilesystemsAndVolumesMoveInUse(t *testing.T) {
 }
 
 func TestBalancerSplitsSpreadsAndMerges(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testBalancerSplitsSpreadsAndMerges)
+}
+
+func testBalancerSplitsSpreadsAndMerges(t *testing.T) {
 	d := startDrillWith(t, testcluster.Options{Zones: 1, Configure: func(c *config.Config) {
 		c.Ranges.Size, c.Ranges.Window = "32KiB", time.Second
 	}})
@@ -194,8 +197,9 @@ func TestBalancerSplitsSpreadsAndMerges(t *testing.T) {
 }
 
 // A filesystem that outgrows a range is split between its subtrees, and those spread over the groups.
-func TestBalancerSplitsAFilesystem(t *testing.T) {
-	t.Parallel()
+func TestBalancerSplitsAFilesystem(t *testing.T) { inVirtualTime(t, testBalancerSplitsAFilesystem) }
+
+func testBalancerSplitsAFilesystem(t *testing.T) {
 	d := startDrillWith(t, testcluster.Options{Zones: 1, Configure: func(c *config.Config) {
 		c.Ranges.Size, c.Ranges.Window = "48KiB", time.Second
 	}})
@@ -241,7 +245,10 @@ func (f fillingFS) GetDiskUsage(string) (vfs.DiskUsage, error) {
 
 // With two nodes each group has one voter. No write fails while the bucket leaves the one whose disk fills.
 func TestGroupOnAFillingDiskShedsItsRanges(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testGroupOnAFillingDiskShedsItsRanges)
+}
+
+func testGroupOnAFillingDiskShedsItsRanges(t *testing.T) {
 	filling := map[string]*atomic.Bool{"a1": {}, "a2": {}}
 	c := testcluster.Start(t, testcluster.Options{
 		Zones: 1, Nodes: 2, Machines: objects,
@@ -276,8 +283,9 @@ func TestGroupOnAFillingDiskShedsItsRanges(t *testing.T) {
 	require.NoError(t, failed)
 }
 
-func TestGroupsGrowWithTheCluster(t *testing.T) {
-	t.Parallel()
+func TestGroupsGrowWithTheCluster(t *testing.T) { inVirtualTime(t, testGroupsGrowWithTheCluster) }
+
+func testGroupsGrowWithTheCluster(t *testing.T) {
 	d := startDrillWith(t, testcluster.Options{Zones: 1, Configure: func(c *config.Config) {
 		c.MetaGroups, c.NodesPerMetaGroup, c.Ranges.Window = 1, 1, time.Second
 	}})
@@ -336,7 +344,10 @@ func TestBackupHasASplitBucketAtOneInstant(t *testing.T) {
 
 // The directory is set back as if the root group had lost a move.
 func TestRepairFindsRangesThatTheDirectoryHasLost(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testRepairFindsRangesThatTheDirectoryHasLost)
+}
+
+func testRepairFindsRangesThatTheDirectoryHasLost(t *testing.T) {
 	d, ctx := startDrill(t, 1), t.Context()
 	n := d.Node("a1")
 	putInline(t, d.st, d.ns, "a", 1)

@@ -42,7 +42,10 @@ func journaledVolume(t *testing.T, c *testcluster.Cluster, sealed bool, nodes ..
 }
 
 func TestRecoveryReportsJournalsOnTheLostNodes(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testRecoveryReportsJournalsOnTheLostNodes)
+}
+
+func testRecoveryReportsJournalsOnTheLostNodes(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{Machines: func() []store.Machine { return []store.Machine{blocks.New()} }})
 	journaledVolume(t, c, false, "a1", "b2", "c1")
 	journaledVolume(t, c, true, "c1", "a1", "b1")
@@ -64,7 +67,10 @@ func TestRecoveryReportsJournalsOnTheLostNodes(t *testing.T) {
 }
 
 func TestRepeatedRecoveryReportsTheEarlierLoss(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testRepeatedRecoveryReportsTheEarlierLoss)
+}
+
+func testRepeatedRecoveryReportsTheEarlierLoss(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{Zones: 3, Nodes: 1, Machines: objects})
 	req := recovery.Request{Lost: []string{"a1", "b1"}, AcceptLoss: true}
 	for _, name := range req.Lost {

@@ -20,7 +20,10 @@ import (
 // A blob is acknowledged but not committed yet, and too many of its disks are marked out. Its group
 // is not re-encoded without it.
 func TestReencodingWaitsForAnUncommittedBlobOnAbsentDisks(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testReencodingWaitsForAnUncommittedBlobOnAbsentDisks)
+}
+
+func testReencodingWaitsForAnUncommittedBlobOnAbsentDisks(t *testing.T) {
 	c := startWithBucket(t, testcluster.Options{Machines: objects, Configure: func(cfg *config.Config) {
 		cfg.FormatEmptyDisks = false
 		cfg.MetaGroups = 1

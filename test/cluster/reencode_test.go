@@ -122,8 +122,9 @@ func reencodeGroup(t *testing.T, n *node.Node, pg *placement.PG) (switched func(
 	return func() bool { return view.PG(pg.ID).Policy == to.ID }
 }
 
-func TestReencodedShardsAreScrubbed(t *testing.T) {
-	t.Parallel()
+func TestReencodedShardsAreScrubbed(t *testing.T) { inVirtualTime(t, testReencodedShardsAreScrubbed) }
+
+func testReencodedShardsAreScrubbed(t *testing.T) {
 	c := startScrubbed(t, 0)
 	blob := c.object("k", 1<<20)
 	want := c.read("k")

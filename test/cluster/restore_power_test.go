@@ -18,8 +18,9 @@ import (
 )
 
 // The power fails before each sync of a restore, and again when its repetition has ended.
-func TestRestoreLosesItsPower(t *testing.T) {
-	t.Parallel()
+func TestRestoreLosesItsPower(t *testing.T) { inVirtualTime(t, testRestoreLosesItsPower) }
+
+func testRestoreLosesItsPower(t *testing.T) {
 	meta := vfs.NewCrashableMem()
 	d := startDrillWith(t, testcluster.Options{Zones: 1, Equip: func(_ string, o *node.Options) { o.MetaFS = meta }})
 	d.object("kept", 20_000)

@@ -167,8 +167,9 @@ func (d *drill) fenceAll() {
 }
 
 // The cluster lives on after a backup, and then loses all but its data disks.
-func TestRestoreDrill(t *testing.T) {
-	t.Parallel()
+func TestRestoreDrill(t *testing.T) { inVirtualTime(t, testRestoreDrill) }
+
+func testRestoreDrill(t *testing.T) {
 	d, ctx, idle := startDrill(t, 3), t.Context(), func() {}
 	old := []string{"a1", "b1", "c1"}
 	d.object("kept", 1<<20)
@@ -288,8 +289,9 @@ func (d *drill) dangling() (what []string) {
 
 // A write that only the journals had at the backup is there after a restore; and a node that
 // is not restored but joins is filled by those that were.
-func TestRestoreReplaysJournals(t *testing.T) {
-	t.Parallel()
+func TestRestoreReplaysJournals(t *testing.T) { inVirtualTime(t, testRestoreReplaysJournals) }
+
+func testRestoreReplaysJournals(t *testing.T) {
 	d := startDrill(t, 3)
 	d.object("all nodes are up", 20_000)
 	volume := newVolume(t, d.st)

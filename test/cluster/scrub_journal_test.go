@@ -61,8 +61,9 @@ func (c *scrubbed) checkJournals() (found, left uint32) {
 }
 
 // The owner of a volume has died with a record in the journal that is not flushed.
-func TestScrubRepairsJournals(t *testing.T) {
-	t.Parallel()
+func TestScrubRepairsJournals(t *testing.T) { inVirtualTime(t, testScrubRepairsJournals) }
+
+func testScrubRepairsJournals(t *testing.T) {
 	cluster := testcluster.Start(t, testcluster.Options{Machines: func() []store.Machine { return []store.Machine{blocks.New()} }})
 	c, ctx := &scrubbed{Cluster: cluster, t: t}, t.Context()
 	rows, logs := blocks.NewClient(c.Node("a1").Store()), c.Node("a1").Journals()

@@ -76,8 +76,9 @@ func (c *scrubbed) dropRows(node, text string) (replicas []string) {
 }
 
 // A replica of a metadata group and one of the root group lose a row each.
-func TestScrubReplacesWrongMetadata(t *testing.T) {
-	t.Parallel()
+func TestScrubReplacesWrongMetadata(t *testing.T) { inVirtualTime(t, testScrubReplacesWrongMetadata) }
+
+func testScrubReplacesWrongMetadata(t *testing.T) {
 	c := startScrubbed(t, 0)
 	for i := range 8 {
 		c.object(fmt.Sprint("the-key-", i), 1000)
@@ -104,7 +105,10 @@ func TestScrubReplacesWrongMetadata(t *testing.T) {
 
 // Nobody asks for it, and objects are written meanwhile.
 func TestMetadataIsComparedOnSchedule(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testMetadataIsComparedOnSchedule)
+}
+
+func testMetadataIsComparedOnSchedule(t *testing.T) {
 	c := startScrubbed(t, time.Second)
 	for range 2 {
 		began := time.Now()

@@ -148,8 +148,9 @@ func (c *scrubbed) awaitNamed(name string, disks []string) (what string) {
 
 // Bits flip in m shards, and nobody reads or types anything. When they have flipped in
 // the other k, all that is read comes from what was mended.
-func TestScrubMendsWhatNobodyReads(t *testing.T) {
-	t.Parallel()
+func TestScrubMendsWhatNobodyReads(t *testing.T) { inVirtualTime(t, testScrubMendsWhatNobodyReads) }
+
+func testScrubMendsWhatNobodyReads(t *testing.T) {
 	c := startScrubbed(t, time.Second)
 	blob := c.object("k", 1<<20)
 	want := c.read("k")
@@ -159,8 +160,9 @@ func TestScrubMendsWhatNobodyReads(t *testing.T) {
 	require.Equal(t, want, c.read("k"))
 }
 
-func TestRotInMShardsAndInOneMore(t *testing.T) {
-	t.Parallel()
+func TestRotInMShardsAndInOneMore(t *testing.T) { inVirtualTime(t, testRotInMShardsAndInOneMore) }
+
+func testRotInMShardsAndInOneMore(t *testing.T) {
 	c := startScrubbed(t, 0)
 	blob := c.object("k", 1<<20)
 	want := c.read("k")
@@ -187,7 +189,10 @@ func TestRotInMShardsAndInOneMore(t *testing.T) {
 // is not committed, of an object that was deleted and has left no
 // tombstone, or of a slot that is being filled.
 func TestComparisonFindsMissingShards(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testComparisonFindsMissingShards)
+}
+
+func testComparisonFindsMissingShards(t *testing.T) {
 	c := startScrubbed(t, 0)
 	coded, deleted, uncommitted := c.object("coded", 1<<20), c.object("deleted", 1<<20), c.blob("late", 1<<20).Blob
 	copied := c.object("copied", 10_000)

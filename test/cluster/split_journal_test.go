@@ -41,6 +41,10 @@ func (l *lossDrill) rejoin(name string) {
 
 // Both halves are recovered, and issue the same volume id.
 func TestJournalOfADiscardedHalfStaysClosed(t *testing.T) {
+	inVirtualTime(t, testJournalOfADiscardedHalfStaysClosed)
+}
+
+func testJournalOfADiscardedHalfStaysClosed(t *testing.T) {
 	l, ctx := startDrillWithDisksApart(t), t.Context()
 	l.cutOff()
 	l.Kill("b1")
@@ -95,6 +99,10 @@ func TestJournalOfADiscardedHalfStaysClosed(t *testing.T) {
 }
 
 func TestJournalOfTheSameHistoryOpensOnANewNode(t *testing.T) {
+	inVirtualTime(t, testJournalOfTheSameHistoryOpensOnANewNode)
+}
+
+func testJournalOfTheSameHistoryOpensOnANewNode(t *testing.T) {
 	l, ctx := startDrillWithDisksApart(t), t.Context()
 	l.addGateway()
 	l.fallBehind()
@@ -115,6 +123,10 @@ func TestJournalOfTheSameHistoryOpensOnANewNode(t *testing.T) {
 }
 
 func TestJournalsOpenAfterTheRestoreOfABackupFromBeforeARecovery(t *testing.T) {
+	inVirtualTime(t, testJournalsOpenAfterTheRestoreOfABackupFromBeforeARecovery)
+}
+
+func testJournalsOpenAfterTheRestoreOfABackupFromBeforeARecovery(t *testing.T) {
 	d := startDrill(t, 3)
 	b := d.backUp(func(backup.Object) {})
 	id, _ := diskOf(d.Cluster, "c1")
@@ -134,6 +146,10 @@ func TestJournalsOpenAfterTheRestoreOfABackupFromBeforeARecovery(t *testing.T) {
 }
 
 func TestOldCoordinatorMayRecoverOnlyWithoutLoss(t *testing.T) {
+	inVirtualTime(t, testOldCoordinatorMayRecoverOnlyWithoutLoss)
+}
+
+func testOldCoordinatorMayRecoverOnlyWithoutLoss(t *testing.T) {
 	l := startLossDrill(t, testcluster.Options{})
 	a1, b1, c1 := l.Node("a1"), l.Node("b1"), l.Node("c1")
 	inspect := func(lost ...uint32) error {

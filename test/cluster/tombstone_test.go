@@ -54,6 +54,10 @@ func stateAt(t *testing.T, d *disk.Disk, id disk.ShardID) disk.State {
 // a1 and b1 delete an object and are lost. The recovery brings the object back, with one copy on
 // c1. Then a1's disk returns with its tombstone.
 func TestReopenedDiskDoesNotRepeatALostDeletion(t *testing.T) {
+	inVirtualTime(t, testReopenedDiskDoesNotRepeatALostDeletion)
+}
+
+func testReopenedDiskDoesNotRepeatALostDeletion(t *testing.T) {
 	l := startLossDrill(t, testcluster.Options{DownOut: time.Hour, Configure: func(cfg *config.Config) {
 		cfg.FormatEmptyDisks, cfg.MetaGroups = false, 1
 		cfg.Disks = []config.Disk{{Path: cfg.Dir + "-disk", Bytes: 1 << 30, Class: "ssd"}}
@@ -88,7 +92,10 @@ func TestReopenedDiskDoesNotRepeatALostDeletion(t *testing.T) {
 }
 
 func TestScanAndComparisonOverruleTombstones(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testScanAndComparisonOverruleTombstones)
+}
+
+func testScanAndComparisonOverruleTombstones(t *testing.T) {
 	c := startScrubbed(t, 0)
 	live, unreferenced := c.object("k", 1<<20), c.blob("never", 1<<20).Blob
 	want := c.read("k")
@@ -104,8 +111,9 @@ func TestScanAndComparisonOverruleTombstones(t *testing.T) {
 }
 
 // Another holder has a tombstone, and so has the disk that takes a slot over.
-func TestFillOverrulesTombstones(t *testing.T) {
-	t.Parallel()
+func TestFillOverrulesTombstones(t *testing.T) { inVirtualTime(t, testFillOverrulesTombstones) }
+
+func testFillOverrulesTombstones(t *testing.T) {
 	c := startScrubbed(t, 0)
 	blob := c.object("k", 10_000)
 	pg := c.group(blob)
@@ -128,7 +136,10 @@ func TestFillOverrulesTombstones(t *testing.T) {
 
 // Zone c is down. A tombstone neither ends a debt nor makes a check report an object as gone.
 func TestTombstoneAmongSilentDisksProvesNothing(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testTombstoneAmongSilentDisksProvesNothing)
+}
+
+func testTombstoneAmongSilentDisksProvesNothing(t *testing.T) {
 	c := startScrubbed(t, 0)
 	slotOf := func(blob store.BlobID, name string) int {
 		id, _ := diskOf(c.Cluster, name)
@@ -174,7 +185,10 @@ func TestTombstoneAmongSilentDisksProvesNothing(t *testing.T) {
 
 // Both strays' holders have a tombstone. The object cannot be read without its stray.
 func TestStrayOutlivesItsHoldersTombstone(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testStrayOutlivesItsHoldersTombstone)
+}
+
+func testStrayOutlivesItsHoldersTombstone(t *testing.T) {
 	c := startScrubbed(t, 0)
 	live, unreferenced := c.object("k", 1<<20), c.blob("never", 1<<20).Blob
 	want := c.read("k")
@@ -195,7 +209,10 @@ func TestStrayOutlivesItsHoldersTombstone(t *testing.T) {
 }
 
 func TestReencodingOverrulesTombstones(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testReencodingOverrulesTombstones)
+}
+
+func testReencodingOverrulesTombstones(t *testing.T) {
 	c := startScrubbed(t, 0)
 	blob := c.object("k", 1<<20)
 	want := c.read("k")
@@ -207,7 +224,10 @@ func TestReencodingOverrulesTombstones(t *testing.T) {
 
 // The disk has fences and a cursor of a map that was discarded, and one fence of the present map.
 func TestReopenedDiskForgetsDiscardedFences(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testReopenedDiskForgetsDiscardedFences)
+}
+
+func testReopenedDiskForgetsDiscardedFences(t *testing.T) {
 	c, ctx := startWithBucket(t, testcluster.Options{Zones: 1, Nodes: 1, Machines: objects}), t.Context()
 	blob := c.object("k", 1<<20)
 	pg := c.group(blob)

@@ -13,7 +13,10 @@ import (
 )
 
 func TestNoTombstoneIsDroppedRemotelyBeforeVersion4(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, testNoTombstoneIsDroppedRemotelyBeforeVersion4)
+}
+
+func testNoTombstoneIsDroppedRemotelyBeforeVersion4(t *testing.T) {
 	c := startWithBucket(t, testcluster.Options{Machines: objects, Configure: func(c *config.Config) { c.MaxVersion = version.V3 }})
 	blob := c.object("k", 1<<20)
 	want := c.read("k")

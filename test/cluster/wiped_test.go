@@ -42,8 +42,9 @@ func TestWipedNodeIsFilledAgain(t *testing.T) {
 // Of three nodes one is wiped and another one dies. The third and the wiped one
 // would be a majority if the wiped one voted, and what was acknowledged before it
 // was wiped could be undone. It does not, until it has the log again.
-func TestWipedNodeDoesNotVote(t *testing.T) {
-	t.Parallel()
+func TestWipedNodeDoesNotVote(t *testing.T) { inVirtualTime(t, testWipedNodeDoesNotVote) }
+
+func testWipedNodeDoesNotVote(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{Zones: 3, Nodes: 1, Machines: objects})
 	row, err := c.Node("a1").Store().CreateName(context.Background(), store.Name{Kind: store.NameBucket, Name: "wiped", Owner: "o"})
 	require.NoError(t, err)
