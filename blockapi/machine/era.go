@@ -44,6 +44,10 @@ func (*Machine) Restore(e store.Era, col store.Col, value []byte) ([]byte, error
 	return value, nil
 }
 
+// pastRestore is a quarter of an era. Numbers that begin so far into one are above those of a restore
+// that had the same era and was given up, and still let a later restore use the next era.
+const pastRestore = 1 << 22
+
 // Renumber implements [store.Renumberer]. It moves the same counters as a restore. An owner that
 // still runs is refused from then on, and the next one replays the journal.
 func (*Machine) Renumber(tx store.Txn, e store.Era) error {
@@ -64,6 +68,8 @@ func (*Machine) Renumber(tx store.Txn, e store.Era) error {
 		r.disown()
 		store.Skip(e, &r.epoch)
 		store.Skip(e, &r.segment)
+		r.epoch += pastRestore
+		r.segment += pastRestore
 		tx.Put(colBranch, Key, suffix, encode(r))
 		return false, nil
 	})
@@ -81,7 +87,6 @@ func (x *SkipEra) wire(c *wire.Coder) {
 	wire.U64(c, &x.Epoch)
 }
 
-// apply moves the numbers a quarter into that era, so that a later restore can use the one after it.
 func (x *SkipEra) apply(c *change) (wirer, error) {
 	r, err := c.owned(x.Branch, x.Epoch)
 	if err != nil {
@@ -92,7 +97,7 @@ func (x *SkipEra) apply(c *change) (wirer, error) {
 		return nil, refuse(store.KindTooLarge, ReasonLimit, "the volume has used all generations; create another from a snapshot", "%v", x.Branch)
 	}
 	r.disown()
-	r.epoch = next.First() + store.Era(1).First()/4
+	r.epoch = next.First() + pastRestore
 	r.segment = max(r.segment, uint32(r.epoch))
 	c.putBranch(x.Branch, r)
 	return nil, nil

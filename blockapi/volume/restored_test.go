@@ -13,19 +13,25 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// restorable is a machine with one more command, which takes the first branch to era 1.
+// restorable is a machine with two more commands, which take the first branch to era 1.
 type restorable struct{ machine.Machine }
 
-const restoreCommand = "restore"
+const (
+	restoreCommand = "restore"
+	recoverCommand = "recover"
+)
 
 func (m *restorable) Inspect(cmd []byte) (bool, error) {
-	if string(cmd) == restoreCommand {
+	if string(cmd) == restoreCommand || string(cmd) == recoverCommand {
 		return false, nil
 	}
 	return m.Machine.Inspect(cmd)
 }
 
 func (m *restorable) Apply(tx store.Txn, at store.Time, cmd []byte) ([]byte, error) {
+	if string(cmd) == recoverCommand {
+		return nil, m.Renumber(tx, 1)
+	}
 	if string(cmd) != restoreCommand {
 		return m.Machine.Apply(tx, at, cmd)
 	}
@@ -168,6 +174,22 @@ func TestVolumeOpensAfterARestoreIsGivenUp(t *testing.T) {
 		require.True(t, v.Info().Impaired)
 		require.Equal(t, []byte{1, 2}, e.read(v, 0, 2))
 		require.NoError(t, store.Advance(3, new(v.epoch)), "the next generation is still free")
+		require.NoError(t, v.Close(ctx))
+	})
+}
+
+func TestRecoveryAvoidsTheNumbersOfARestoreThatWasGivenUp(t *testing.T) {
+	bothWays(t, func(t *testing.T, e *env) {
+		b := e.create(1)
+		_, err := e.mem.Do(ctx, e.ns, machine.Key, []byte(recoverCommand))
+		require.NoError(t, err)
+		v := e.open(b)
+		require.NoError(t, write(v, 0, []byte{1}, true))
+		row, err := v.rows.Volume(ctx, e.ns, b)
+		require.NoError(t, err)
+		used := store.Era(1).First() + 1_000_000
+		require.Greater(t, row.Volume.Epoch, used)
+		require.Greater(t, uint64(row.Segments[0].Number), used)
 		require.NoError(t, v.Close(ctx))
 	})
 }
