@@ -139,6 +139,18 @@ func TestRestoreDoesWithoutADrainedDiskAndOneMore(t *testing.T) {
 	require.True(t, restored)
 }
 
+func TestOneDiskMayHaveTheRevocationBeforeVersion4(t *testing.T) {
+	c := startOnDrivesAt(t, version.V3, 2, "a1")
+	cfg := new(*c.cfgs[0])
+	addDrainedDisk(t, c.nodes[0])
+	cfg.Disks = mirrorFirst(t, c.nodes[0])
+	c.stops[0]()
+	unmount(t, cfg.Disks[1].Path)
+	require.NoError(t, os.RemoveAll(cfg.Dir))
+	_, err := RestoreFromMirror(cfg)
+	require.ErrorContains(t, err, "may be out of date")
+}
+
 func addDrainedDisk(t *testing.T, n *Node) (path string) {
 	path = t.TempDir()
 	before := len(n.mirror.layout.Load().Drained)

@@ -99,7 +99,7 @@ func confirmMirror(cfg *config.Config, id *Identity) (*mirror.Found, error) {
 		return nil, err
 	}
 	layout := cmp.Or(id.Layout, &diskLayout{})
-	if id.Layout == nil && len(missing) > 1 {
+	if id.Layout == nil && len(missing) > 0 {
 		layout, err = readMirroredLayout(cfg, found, id)
 		if err != nil {
 			return nil, conflict("read the metadata mirror", err, lostDisksHint)

@@ -34,7 +34,9 @@ func (c *Client) WaitReplicated(ctx context.Context) error {
 // WaitReplicatedToRunning is [Client.WaitReplicated] for the nodes that respond. The others get no
 // later change of the metadata either.
 func (c *Client) WaitReplicatedToRunning(ctx context.Context) error {
-	return c.waitReplicated(ctx, func(err error) bool { return ctx.Err() == nil && !errors.Is(err, errBehind) })
+	return c.waitReplicated(ctx, func(err error) bool {
+		return ctx.Err() == nil && (store.Is(err, store.KindUnavailable) || store.Is(err, store.KindTimeout))
+	})
 }
 
 var errBehind = errors.New("its replica of the root group has not caught up")
