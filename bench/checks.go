@@ -27,6 +27,10 @@ type check struct {
 
 var checks = []check{
 	{"idle", cairnSix, idle, []checkResult{{What: "Six idle processes, % of a core", Target: 4}}},
+	{"idle-resources", cairnSix, manyIdle, []checkResult{
+		{What: "Idle CPU with 10,000 each of buckets, filesystems and volumes ÷ without", Target: 1.2},
+		{What: "Idle packets with them ÷ without", Target: 1.2},
+	}},
 	{"list", cairnSix, listing, []checkResult{{What: "CPU for a page of 1,000 keys, among 100,000 keys ÷ among 2,000", Target: slower}}},
 	{"spread", cairnNine, spread, []checkResult{
 		{What: "Writes to one bucket on nine nodes: the busiest group's ÷ its share", Target: 1.5},

@@ -57,6 +57,7 @@
 //	rounds       lets concurrent callers share one call
 //	recent       shares a result among callers who prefer an old one to a long wait
 //	rollcall     keeps a lost node from delaying questions to all nodes
+//	schedule     runs the background jobs of the services, on changes and at due times
 //
 // # Testing
 //

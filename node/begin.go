@@ -11,6 +11,7 @@ import (
 	"github.com/cairn-storage/cairn/node/backup"
 	"github.com/cairn-storage/cairn/node/blob"
 	"github.com/cairn-storage/cairn/node/data"
+	"github.com/cairn-storage/cairn/node/dispatch"
 	"github.com/cairn-storage/cairn/node/fill"
 	"github.com/cairn-storage/cairn/node/journal"
 	"github.com/cairn-storage/cairn/node/meta"
@@ -61,6 +62,8 @@ func (n *Node) openClients(writer uint32) {
 	remote := data.NewClient(n.fabric)
 	n.rows = meta.NewClient(n.fabric, n.root, sessions, n.opts.Machines...)
 	n.rows.Killpoint = n.opts.Killpoint
+	n.jobs = dispatch.Start(n.fabric, view, n.meta, n.rows)
+	n.onClose(func() error { n.jobs.Close(); return nil })
 	n.peers = peers.New(n.fabric, writer, n.nodes)
 	n.peers.Suspected = func(id placement.NodeID) bool {
 		state := n.root.Live().Presumed(id)

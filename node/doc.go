@@ -143,6 +143,7 @@
 //	pki             the cluster CA, node certificates and join tokens
 //	fabric          the RPC transport between nodes
 //	rpc             a typed client and server for each call, generated from proto/
+//	dispatch        assigns the services' background jobs to nodes
 //	peers           calls between service instances, over that transport
 //	clock           cluster time
 //	local           all nodes in one process, for `cairn dev`

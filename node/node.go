@@ -21,6 +21,7 @@ import (
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/node/dispatch"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/fill"
 	"github.com/cairn-storage/cairn/node/journal"
@@ -58,6 +59,7 @@ type Node struct {
 
 	// The parts below need the root and exist once ready is closed.
 	rows     *meta.Client
+	jobs     *dispatch.Dispatcher
 	peers    *peers.Peers
 	blobs    *blob.Client
 	logs     *journal.Client
@@ -310,7 +312,8 @@ func (n *Node) Store() store.Relay {
 		store.OwnedBlobs
 		store.Classifier
 		capacity.Engine
-	}{n.root, n.rows, n.blobs, n.blobs, n.blobs}
+		store.Jobs
+	}{n.root, n.rows, n.blobs, n.blobs, n.blobs, n.jobs}
 }
 
 // Peers connects this process to the others of a service. It may be used once the

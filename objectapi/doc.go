@@ -12,7 +12,7 @@
 //	machine         the state machine of objects, versions and uploads, and its typed client
 //	bucket          a bucket and its settings in the name registry
 //	authz           authorization: bucket policies, ACLs and public access blocks
-//	jobs            runs the background work of each bucket on one gateway at a time
+//	jobs            the cursor and the fence of each background job of a bucket
 //
 // # Protocol
 //

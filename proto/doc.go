@@ -20,6 +20,7 @@
 //	recovery.proto  the recovery of a lost quorum
 //	node.proto      clocks, free space, diagnostics, and messages of the storage services
 //	health.proto    the status report of a node
+//	dispatch.proto  the assignment of the services' background jobs
 //	job.proto       the progress of background work
 //	backup.proto    metadata backups
 //	remote.proto    calls from mounts to nodes

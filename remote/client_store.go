@@ -182,3 +182,11 @@ func (c *Client) DeleteName(context.Context, store.NameKind, string, uint64) err
 func (c *Client) CommitNames(context.Context, ...store.NameChange) error {
 	return denied("commit names")
 }
+
+// AddWorker assigns nothing: background jobs run on nodes.
+func (c *Client) AddWorker(store.JobSpec, store.Worker) (remove func()) { return func() {} }
+
+// ListJobs is denied.
+func (c *Client) ListJobs(context.Context) (store.JobList, error) {
+	return store.JobList{}, denied("list jobs")
+}

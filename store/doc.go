@@ -38,4 +38,5 @@
 //	memstore   an in-memory implementation, on which the services' tests run
 //	storetest  the conformance suites that every implementation passes
 //	bells      long polling: wakes a waiting query when a command concerns it
+//	assign     the bookkeeping that all implementations of [Jobs] share
 package store

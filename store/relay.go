@@ -12,6 +12,7 @@ type Relay interface {
 	Names
 	NamedRows
 	OwnedBlobs
+	Jobs
 }
 
 // CommandName names a command for ever. Two commands of one name are one command.

@@ -10,6 +10,7 @@ type Store interface {
 	Names
 	Rows
 	Blobs
+	Jobs
 }
 
 // Rows runs commands and queries on the machine of a namespace.

@@ -12,14 +12,13 @@
 // # Turns
 //
 // Evaluating alarms, surveys and expiry are jobs that are due once in a span of time. A job has a
-// row that says for which span it was last done, and until when somebody holds its turn. Every
-// process looks once a minute, and the first that finds the job due takes the turn. If that one
-// dies, the turn runs out before the others look for the second time. A process that was paused
+// row that says for which span it was last done, and until when somebody holds its turn. The
+// process that the scheduler chooses takes the turn. If that one dies, the turn runs out before its
+// successor looks for the second time. A process that was paused
 // may go on beside its successor for a moment, so all that jobs write is conditional or harmless
 // when it happens twice. A job that has nothing to work on takes no turn.
 //
 // # Goroutines
 //
-// [Service.Run] has one for reports, one for messages, and one for each job, with a second while
-// the job runs.
+// [Service.Run] has one for reports, one for messages, and those of its scheduler.
 package monitor

@@ -5,6 +5,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/cairn-storage/cairn/account/monitor/alarm"
+	"github.com/cairn-storage/cairn/internal/schedule"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -16,6 +18,11 @@ type Survey struct {
 	Wanted func(context.Context) (bool, error)
 	// Measure emits points that are levels: it may run twice for a span.
 	Measure Source
+
+	// Of and MeasureOne replace Wanted and Measure in a survey of many resources. A resource is measured
+	// again only after a change, or if its points are volatile. Otherwise its last points are repeated.
+	Of         store.NameKind
+	MeasureOne func(ctx context.Context, resource store.Name, emit Emit) (volatile bool, err error)
 }
 
 // job is what one process does for the cluster, once in a span of time.
@@ -25,8 +32,37 @@ type job struct {
 	wanted func(context.Context) (bool, error)
 	run    func(ctx context.Context, span time.Time) error
 
-	done time.Time // the last span for which it is known to be; owned by who calls tend
+	// Owned by who calls tend.
+	done   time.Time // the last span for which it is known to be
+	leased bool      // its turn was taken at the last look
 }
+
+// late is how long after a full minute jobs run, so that its points have arrived.
+const late = alarm.Settle + time.Second
+
+// scheduled returns a job for the scheduler. Until a span is done, it looks once a minute.
+func (s *Service) scheduled(j *job) schedule.Job {
+	first := time.Now().Add(s.untilPastMinute(late))
+	run := func(ctx context.Context, run *schedule.Run) (schedule.Next, error) {
+		var err error
+		// An assignment comes at any second. After a failover, it makes up for the current minute.
+		second := s.cfg.Now().Sub(s.cfg.Now().Truncate(time.Minute))
+		if !run.Changed || time.Now().After(first) && second >= late {
+			err = s.tend(ctx, j)
+		}
+		wait := s.untilPastMinute(late)
+		if j.leased {
+			return schedule.Leased(wait), err
+		}
+		if now := s.cfg.Now(); j.done.Equal(now.Truncate(j.every)) {
+			wait = j.done.Add(j.every + late).Sub(now)
+		}
+		return schedule.After(wait, "the next round"), err
+	}
+	return schedule.Job{JobSpec: store.JobSpec{Name: jobPrefix + j.name}, Run: run}
+}
+
+const jobPrefix = "cloudwatch-"
 
 func (s *Service) addJobs() {
 	s.jobs = []*job{
@@ -34,6 +70,10 @@ func (s *Service) addJobs() {
 		s.expiry("old-points", s.Metrics), s.expiry("old-history", s.Alarms),
 	}
 	for _, v := range s.cfg.Surveys {
+		if v.Of != 0 {
+			s.runs.WithLabelValues(v.Name, "failed")
+			continue
+		}
 		s.jobs = append(s.jobs, &job{name: v.Name, every: v.Every, wanted: v.Wanted, run: func(ctx context.Context, span time.Time) error {
 			reports, unmeasured := s.collect(ctx, v.Measure, span)
 			_, err := s.add(ctx, reports)

@@ -27,19 +27,23 @@ func (s *Service) AddSource(source Source) {
 }
 
 // collect returns what a source emits, as points of a time.
-func (s *Service) collect(ctx context.Context, source Source, at time.Time) (reports []*metric.Report, _ error) {
+func (s *Service) collect(ctx context.Context, source Source, at time.Time) ([]*metric.Report, error) {
 	points := map[string][]metric.Point{}
 	err := source(ctx, func(owner string, p metric.Point) {
 		if p.Time = at; p.Count > 0 {
 			points[owner] = append(points[owner], p)
 		}
 	})
+	return s.reportsOf(points), err
+}
+
+func (s *Service) reportsOf(points map[string][]metric.Point) (reports []*metric.Report) {
 	for owner, all := range points {
 		for some := range slices.Chunk(all, metric.MaxPoints) {
 			reports = append(reports, s.Metrics.NewReport(owner, some))
 		}
 	}
-	return reports, err
+	return reports
 }
 
 // report asks all sources, and adds their points with those that wait.
@@ -56,6 +60,7 @@ func (s *Service) report(ctx context.Context, at time.Time, limit time.Duration)
 		s.warn(ctx, "cannot collect some CloudWatch metrics", err)
 		s.reports = append(s.reports, reports...)
 	}
+	s.reports = append(s.reports, s.takeMeasured()...)
 	s.shed()
 	var err error
 	s.reports, err = s.add(ctx, s.reports)

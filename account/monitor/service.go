@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"math/rand/v2"
 	"sync"
 	"time"
 
@@ -15,6 +14,7 @@ import (
 	"github.com/cairn-storage/cairn/account/monitor/metric"
 	"github.com/cairn-storage/cairn/account/table"
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/internal/schedule"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -40,8 +40,9 @@ type Service struct {
 	jobs         []*job
 	points, runs *prometheus.CounterVec
 
-	mu      sync.Mutex
-	sources []Source
+	mu       sync.Mutex
+	sources  []Source
+	measured []measurement // for the next report
 
 	reports []*metric.Report // that wait, the oldest first; owned by who calls report
 }
@@ -73,8 +74,6 @@ func New(cfg Config) (*Service, error) {
 }
 
 const (
-	// spread is over how long processes come to look at jobs, so that mostly one tries for a turn.
-	spread = 3 * time.Second
 	// reportTime bounds reporting a minute, and lastTime the rest of one when the process stops.
 	reportTime = 45 * time.Second
 	lastTime   = 2 * time.Second
@@ -84,27 +83,29 @@ const (
 func (s *Service) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	wg.Go(func() { s.deliver(ctx) })
-	late := alarm.Settle + time.Second + rand.N(spread)
+	jobs := schedule.Start(s.cfg.Store, s.cfg.Now, s.cfg.Logger)
 	for _, j := range s.jobs {
-		wg.Go(func() {
-			for s.await(ctx, late) {
-				s.warn(ctx, "a CloudWatch background job failed and will be retried", s.tend(ctx, j), "job", j.name)
-			}
-		})
+		jobs.Add(s.scheduled(j))
 	}
-	for s.await(ctx, time.Second) {
+	for _, v := range s.cfg.Surveys {
+		if v.Of != 0 {
+			jobs.Add(s.resourceJob(v))
+		}
+	}
+	for retry.Sleep(ctx, s.untilPastMinute(time.Second)) == nil {
 		s.report(ctx, s.cfg.Now().Add(-time.Minute), reportTime)
 	}
+	jobs.Close()
 	s.report(context.WithoutCancel(ctx), s.cfg.Now(), lastTime)
 	wg.Wait()
 }
 
-// await waits until it is next so long past a full minute, and reports whether ctx is alive.
-func (s *Service) await(ctx context.Context, past time.Duration) bool {
+// untilPastMinute returns the time until it is next so long past a full minute.
+func (s *Service) untilPastMinute(past time.Duration) time.Duration {
 	now := s.cfg.Now()
 	// A timer may fire a little early by the wall clock: that is the same minute, not the next.
 	next := now.Add(time.Second/2 - past).Truncate(time.Minute).Add(time.Minute + past)
-	return retry.Sleep(ctx, next.Sub(now)) == nil
+	return next.Sub(now)
 }
 
 func (s *Service) deliver(ctx context.Context) {

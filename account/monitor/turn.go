@@ -7,14 +7,14 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/account/table"
-	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/internal/schedule"
 	"github.com/cairn-storage/cairn/internal/wire"
 	"github.com/cairn-storage/cairn/store"
 )
 
 const (
 	// lease is how long a turn lasts unless it is renewed. It is less than the minute after which
-	// the others look again.
+	// a successor looks again.
 	lease = 45 * time.Second
 	// callTime bounds what is asked and written around a job.
 	callTime = lease / 3
@@ -52,7 +52,8 @@ func (s *Service) tend(ctx context.Context, j *job) error {
 	if t == nil {
 		return err
 	}
-	err = s.holding(ctx, t, func(ctx context.Context) error { return j.run(ctx, span) })
+	renew := func(ctx context.Context) error { return s.hold(ctx, t, lease) }
+	err = schedule.Lease{Length: lease, Every: lease / 3, Renew: renew}.Hold(ctx, func(ctx context.Context) error { return j.run(ctx, span) })
 	if err != nil {
 		s.runs.WithLabelValues(j.name, "failed").Inc()
 		return cmp.Or(err, s.hold(ctx, t, j.every/retries))
@@ -70,7 +71,8 @@ func (s *Service) take(ctx context.Context, j *job, span time.Time) (_ *turn, er
 	if t.row.Value, err = s.turns.Get(ctx, turnsPartition, t.row.Key); t.row.Value != nil {
 		err = (&wire.Formats{Newest: turnFormat}).Decode(t.row.Value, t.fields, store.KindCorrupt, "turn")
 	}
-	if err != nil || s.cfg.Now().Before(t.until.Std()) {
+	j.leased = s.cfg.Now().Before(t.until.Std())
+	if err != nil || j.leased {
 		return nil, err
 	}
 	if t.done == store.TimeOf(span) {
@@ -104,21 +106,4 @@ func (s *Service) hold(ctx context.Context, t *turn, d time.Duration) error {
 		t.row = next
 	}
 	return err
-}
-
-// holding runs f and renews the turn meanwhile. If that fails, f is cancelled.
-func (s *Service) holding(ctx context.Context, t *turn, f func(context.Context) error) error {
-	running, cancel := context.WithCancel(ctx)
-	renewed := make(chan error, 1)
-	go func() {
-		defer cancel()
-		var err error
-		for err == nil && retry.Sleep(running, lease/3) == nil {
-			err = s.hold(ctx, t, lease) // not cut off by f's end, or its outcome would be unknown
-		}
-		renewed <- err
-	}()
-	err := f(running)
-	cancel()
-	return cmp.Or(<-renewed, err)
 }

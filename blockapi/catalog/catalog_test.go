@@ -2,8 +2,6 @@ package catalog_test
 
 import (
 	"context"
-	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -163,27 +161,4 @@ func TestTidy(t *testing.T) {
 	again, err := e.CreateFamily(ctx, "alice", "now")
 	require.NoError(t, err)
 	require.Equal(t, fresh.NS, again.NS, "a family whose volume is being made stays")
-}
-
-// TestTurns lets one of several processes do something at a time.
-func TestTurns(t *testing.T) {
-	e := newEnv(t)
-	now := time.Now()
-	for range 3 {
-		var wg sync.WaitGroup
-		var turns atomic.Int32
-		for range 8 {
-			wg.Go(func() {
-				mine, err := catalog.New(e.Store).Turn(ctx, "sweep", time.Minute, now)
-				if err != nil {
-					t.Error(err)
-				} else if mine {
-					turns.Add(1)
-				}
-			})
-		}
-		wg.Wait()
-		require.EqualValues(t, 1, turns.Load())
-		now = now.Add(time.Minute)
-	}
 }

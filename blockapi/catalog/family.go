@@ -7,7 +7,6 @@ import (
 	"encoding/hex"
 	"time"
 
-	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -72,9 +71,6 @@ const settle = time.Hour
 
 // retire removes a family if nothing is left in it.
 func (c *Catalog) retire(ctx context.Context, f Family) (gone bool, err error) {
-	if clustertime.Since(f.entry.Created.Std()) < settle {
-		return false, nil
-	}
 	if empty, err := c.empty(ctx, f.NS); err != nil || !empty {
 		return false, err
 	}

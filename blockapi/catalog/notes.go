@@ -2,9 +2,7 @@ package catalog
 
 import (
 	"context"
-	"encoding/binary"
 	"strings"
-	"time"
 
 	"github.com/cairn-storage/cairn/store"
 )
@@ -79,26 +77,4 @@ func (c *Catalog) Notes(ctx context.Context, owner, prefix string) (list []Note,
 		return false, nil
 	})
 	return list, err
-}
-
-// turnFormat is the first byte of a note that says when something was done last: u64
-// milliseconds follow.
-const turnFormat = 1
-
-// Turn reports whether the caller is the one, of all processes that ask, to do what is
-// called so now: it was not done for some time, and nobody was faster.
-func (c *Catalog) Turn(ctx context.Context, name string, every time.Duration, now time.Time) (bool, error) {
-	n, err := c.Note(ctx, name)
-	if err != nil {
-		return false, err
-	}
-	if len(n.Value) == 9 && now.Sub(time.UnixMilli(int64(binary.BigEndian.Uint64(n.Value[1:])))).Abs() < every {
-		return false, nil
-	}
-	n.Value = binary.BigEndian.AppendUint64([]byte{turnFormat}, uint64(now.UnixMilli()))
-	err = c.SetNote(ctx, "", n)
-	if lost(err) || store.Is(err, store.KindExists) {
-		return false, nil
-	}
-	return err == nil, err
 }

@@ -36,6 +36,6 @@
 //
 // Tidy also ends what has a time to end (stays in the recycle bin, temporary
 // restores, snapshots that somebody began to put blocks into and left) and takes the
-// snapshots that are scheduled. Every process runs [Service.Run], which lets one of
-// them do it every ten minutes, and copies.
+// snapshots that are scheduled. Every process runs [Service.Run], which copies, and does
+// this for a family after its changes and at its due times.
 package control

@@ -9,11 +9,12 @@ import (
 
 	"github.com/cairn-storage/cairn/blockapi/catalog"
 	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/internal/schedule"
 	"github.com/cairn-storage/cairn/store"
 )
 
 // Schedule has snapshots taken of all volumes that bear a tag, and old ones of its
-// own deleted. Tidy carries it out, so times are exact to some ten minutes.
+// own deleted. A new schedule or tag takes effect within five minutes.
 type Schedule struct {
 	Name  string        `json:"name"` // as a volume's may be
 	Tag   machine.Tag   `json:"tag"`
@@ -59,16 +60,17 @@ func (s *Service) RemoveSchedule(ctx context.Context, name string) error {
 }
 
 // keepSchedules does what the schedules want done by now in a family.
-func (s *Service) keepSchedules(ctx context.Context, all []*Schedule, ns store.NS) error {
-	if len(all) == 0 {
-		return nil
+func (s *Service) keepSchedules(ctx context.Context, ns store.NS) (schedule.Next, error) {
+	all, err := s.Schedules(ctx)
+	if err != nil || len(all) == 0 {
+		return schedule.Idle, err
 	}
 	type owner struct {
 		schedule string
 		volume   machine.Branch
 	}
 	taken := make(map[owner][]*Snapshot) // oldest first
-	err := s.eachSnapshot(ctx, ns, 0, func(snap *Snapshot) error {
+	err = s.eachSnapshot(ctx, ns, 0, func(snap *Snapshot) error {
 		// Whoever may use a snapshot makes copies of it, with any tags: none is the schedule's.
 		if name := valueOf(snap.Tags, scheduledTag); name != "" && snap.Source == 0 && snap.State != machine.SnapshotRecoverable {
 			of := owner{name, snap.Branch}
@@ -78,28 +80,32 @@ func (s *Service) keepSchedules(ctx context.Context, all []*Schedule, ns store.N
 	})
 	switch {
 	case store.Is(err, store.KindNotFound): // the family is gone
-		return nil
+		return schedule.Idle, nil
 	case err != nil:
-		return err
+		return schedule.Idle, err
 	}
+	d := &deadlines{now: s.now()}
 	var errs []error
 	err = s.eachVolume(ctx, ns, 0, func(v *Volume) error {
 		for _, x := range all {
 			if v.State == machine.VolumeActive && slices.Contains(v.Tags, x.Tag) {
-				errs = append(errs, s.follow(ctx, x, v, taken[owner{x.Name, v.Branch}]))
+				errs = append(errs, s.follow(ctx, d, x, v, taken[owner{x.Name, v.Branch}]))
 			}
 		}
 		return nil
 	})
-	return errors.Join(append(errs, err)...)
+	return d.next, errors.Join(append(errs, err)...)
 }
 
 // follow takes a volume's next snapshot if it is time, and then deletes those that
 // the schedule does not keep. The token lets one of two processes take it.
-func (s *Service) follow(ctx context.Context, x *Schedule, v *Volume, have []*Snapshot) error {
-	now := s.now()
-	if n := len(have); n == 0 || now.Sub(have[n-1].Started.Std()) >= x.Every {
-		token := fmt.Sprintf("%s%s/%d", schedulePrefix, x.Name, now.UnixNano()/int64(x.Every))
+func (s *Service) follow(ctx context.Context, d *deadlines, x *Schedule, v *Volume, have []*Snapshot) error {
+	older := func(snap *Snapshot, age time.Duration) bool {
+		return d.due(snap.Started+store.Time(age.Milliseconds()), "schedule "+x.Name)
+	}
+	if n := len(have); n == 0 || older(have[n-1], x.Every) {
+		d.recheck("schedule " + x.Name)
+		token := fmt.Sprintf("%s%s/%d", schedulePrefix, x.Name, d.now.UnixNano()/int64(x.Every))
 		snap, err := s.TakeSnapshot(ctx, Operator, v.ID, token, machine.SnapshotAttributes{
 			Description: "schedule " + x.Name, Tags: []machine.Tag{{Key: scheduledTag, Value: x.Name}},
 		})
@@ -112,7 +118,7 @@ func (s *Service) follow(ctx context.Context, x *Schedule, v *Volume, have []*Sn
 	}
 	var errs []error
 	for i, snap := range have[:len(have)-1] {
-		if x.Keep > 0 && len(have)-i > x.Keep || x.KeepFor > 0 && now.Sub(snap.Started.Std()) >= x.KeepFor {
+		if x.Keep > 0 && len(have)-i > x.Keep || x.KeepFor > 0 && older(snap, x.KeepFor) {
 			errs = append(errs, s.DeleteSnapshot(ctx, Operator, snap.ID, 0))
 		}
 	}

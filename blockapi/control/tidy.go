@@ -2,18 +2,19 @@ package control
 
 import (
 	"context"
-	"errors"
-	"math/rand/v2"
+	"strings"
 	"sync"
 	"time"
 
-	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/internal/schedule"
+	"github.com/cairn-storage/cairn/store"
 )
 
-// tidyEvery is how often one of all processes tidies.
+// tidyEvery is how often keys are examined, and work in a family that has not ended.
 const tidyEvery = 10 * time.Minute
 
-// Run works at copies, and tidies now and then, in one process at a time, until ctx ends.
+// Run works at copies, and runs the background jobs, until ctx ends.
 func (s *Service) Run(ctx context.Context) {
 	if s.registerer != nil {
 		if err := s.registerer.Register(s.copiedBytes); err != nil {
@@ -25,35 +26,24 @@ func (s *Service) Run(ctx context.Context) {
 	var copier sync.WaitGroup
 	copier.Go(func() { s.runCopies(ctx) })
 	defer copier.Wait()
-	for {
-		if retry.Sleep(ctx, tidyEvery/2+rand.N(tidyEvery/2)) != nil {
-			return
-		}
-		if mine, err := s.catalog.Turn(ctx, "tidied", tidyEvery, s.now()); err != nil || !mine {
-			continue // the root has no leader, or another process did it
-		}
-		if err := s.Tidy(ctx); err != nil && ctx.Err() == nil {
-			s.log.Warn("volume housekeeping failed and will be retried", "err", err)
-		}
-	}
+	schedule.Start(s.store, s.now, s.log).Serve(ctx, s.jobs()...)
 }
 
-// Tidy ends what was begun and what has had its time, takes up copies that nobody works
-// at, takes the snapshots that are scheduled, deletes and rotates the keys whose time has come, and
-// tidies the registry. It goes on behind what fails and returns all errors. Any number may
-// run at once.
+// jobs end what was begun and what has had its time, take up copies that nobody works
+// at, take the snapshots that are scheduled, delete and rotate the keys whose time has come, and
+// tidy the registry. Any number may run at once.
+func (s *Service) jobs() []schedule.Job {
+	snapshots := catalog.FamilyJob("volume-snapshot-schedules", s.keepSchedules)
+	snapshots.DependsOn = func(kind store.NameKind, name string) bool {
+		return kind == store.NameBlock && strings.HasPrefix(name, schedulePrefix)
+	}
+	jobs := []schedule.Job{catalog.FamilyJob("volume-housekeeping", s.tidyFamily), snapshots}
+	jobs = append(jobs, s.catalog.Jobs()...)
+	return append(jobs, schedule.Periodic("kms-housekeeping", tidyEvery, s.keys.Tidy))
+}
+
+// Tidy runs all background jobs now. It goes on behind what fails and returns all errors.
 func (s *Service) Tidy(ctx context.Context) error {
-	families, err := s.catalog.Families(ctx, Operator, false)
-	if err != nil {
-		return err
-	}
-	schedules, err := s.Schedules(ctx)
-	errs := []error{err}
-	for _, ns := range families {
-		errs = append(errs, s.tidyFamily(ctx, ns), s.keepSchedules(ctx, schedules, ns))
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-	}
-	return errors.Join(append(errs, s.catalog.Tidy(ctx), s.keys.Tidy(ctx))...)
+	_, err := schedule.RunAll(ctx, s.store, s.jobs()...)
+	return err
 }

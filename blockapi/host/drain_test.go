@@ -71,7 +71,8 @@ func TestJournalOfADeadOwnerLeavesADrainingHolder(t *testing.T) {
 		p[0].kill()
 		holder := holdersOf(t, w, id)[0]
 		w.journals.Drain(holder)
-		require.NoError(t, p[1].tidyFamily(t.Context(), id.Family))
+		_, untidy := p[1].tidyFamily(t.Context(), id.Family)
+		require.NoError(t, untidy)
 		time.Sleep(time.Minute)
 		require.NotContains(t, holdersOf(t, w, id), holder)
 		d := open(t, p[2], id)

@@ -61,6 +61,7 @@ type Host struct {
 	sessions atomic.Uint64   // given to remotes; see callers
 	life     context.Context // of what runs in the background; ends when Close begins
 	end      context.CancelFunc
+	changed  changedFamilies
 	running  sync.WaitGroup
 	untidy   chan struct{} // wakes tidy; has room for one
 

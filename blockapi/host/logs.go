@@ -1,8 +1,12 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"maps"
+	"slices"
+	"sync"
 
 	"github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/store"
@@ -11,30 +15,90 @@ import (
 // logsPage is how many logs a holder is asked for at a time.
 const logsPage = 256
 
-// dropLogs has the journals' holders forget what nobody will read any more: logs of
-// volumes that are gone, and segments that a holder kept because it was down when
-// they were dropped. Holders that do not answer are asked the next time.
-func (h *Host) dropLogs(ctx context.Context) error {
-	var errs []error
+// changedFamilies are those whose logs some holder has not been checked for since their last change.
+type changedFamilies struct {
+	mu     sync.Mutex
+	recent map[store.NS]bool // since the last round
+
+	unchecked map[uint32]map[store.NS]bool // by holder; dropChangedLogs owns it
+}
+
+func (c *changedFamilies) add(ns store.NS) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.recent == nil {
+		c.recent = map[store.NS]bool{}
+	}
+	c.recent[ns] = true
+}
+
+func (c *changedFamilies) take() map[store.NS]bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	recent := c.recent
+	c.recent = nil
+	return recent
+}
+
+// dropChangedLogs checks the logs of the families that this process has tidied. Holders that do
+// not answer are asked the next time.
+func (h *Host) dropChangedLogs(ctx context.Context) (failed error) {
+	recent := h.changed.take()
+	unchecked := map[uint32]map[store.NS]bool{}
 	for _, holder := range h.cfg.Journals.Holders() {
-		for after := (store.Log{}); ; {
-			// First the logs, then the rows: a log is begun when its volume is there.
-			logs, err := h.cfg.Journals.Logs(ctx, holder, after, logsPage)
-			if err != nil && !store.Is(err, store.KindUnavailable) {
-				errs = append(errs, err)
-			}
-			if len(logs) == 0 {
-				break
-			}
-			for _, l := range logs {
-				if err := h.dropLog(ctx, holder, l); err != nil && !store.Is(err, store.KindUnavailable) {
-					errs = append(errs, err)
-				}
-			}
-			after = logs[len(logs)-1]
+		families := map[store.NS]bool{}
+		maps.Copy(families, recent)
+		maps.Copy(families, h.changed.unchecked[holder])
+		if len(families) == 0 {
+			continue
+		}
+		err := h.dropLogs(ctx, holder, func(ns store.NS) bool { return families[ns] })
+		if err != nil {
+			unchecked[holder] = families
+		}
+		if !store.Is(err, store.KindUnavailable) {
+			failed = errors.Join(failed, err)
 		}
 	}
-	return errors.Join(errs...)
+	h.changed.unchecked = unchecked
+	return failed
+}
+
+// dropOrphanLogs checks the logs of families that are not in the registry, and so have no job.
+func (h *Host) dropOrphanLogs(ctx context.Context) (failed error) {
+	families, err := h.cfg.Catalog.Families(ctx, "", false)
+	if err != nil {
+		return err
+	}
+	orphan := func(ns store.NS) bool {
+		_, found := slices.BinarySearch(families, ns)
+		return !found
+	}
+	for _, holder := range h.cfg.Journals.Holders() {
+		if err := h.dropLogs(ctx, holder, orphan); !store.Is(err, store.KindUnavailable) {
+			failed = errors.Join(failed, err)
+		}
+	}
+	return failed
+}
+
+// dropLogs has a holder forget what nobody will read any more of some families: logs of
+// volumes that are gone, and segments that it kept because it was down when
+// they were dropped. It goes on after errors, and returns the first.
+func (h *Host) dropLogs(ctx context.Context, holder uint32, of func(store.NS) bool) (failed error) {
+	for after := (store.Log{}); ; {
+		// First the logs, then the rows: a log is begun when its volume is there.
+		logs, err := h.cfg.Journals.Logs(ctx, holder, after, logsPage)
+		if len(logs) == 0 {
+			return cmp.Or(failed, err)
+		}
+		for _, l := range logs {
+			if of(l.NS) {
+				failed = cmp.Or(failed, h.dropLog(ctx, holder, l))
+			}
+		}
+		after = logs[len(logs)-1]
+	}
 }
 
 func (h *Host) dropLog(ctx context.Context, holder uint32, l store.Log) error {

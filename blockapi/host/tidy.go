@@ -2,26 +2,19 @@ package host
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
-	"math/rand/v2"
 	"time"
 
 	"github.com/cairn-storage/cairn/blockapi/catalog"
 	"github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/blockapi/volume"
 	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/internal/schedule"
 	"github.com/cairn-storage/cairn/store"
 )
 
-const (
-	// tidyEvery is how often one of all processes looks through all families.
-	tidyEvery = 10 * time.Minute
-	// tidyNote is the note in the catalogue that says when one did: u8 format | u64
-	// milliseconds.
-	tidyNote   = "swept"
-	tidyFormat = 1
-)
+// tidyEvery is how often journals are examined that may have lost their owner or their volume.
+const tidyEvery = 10 * time.Minute
 
 // Tidy says that something was deleted in a family: this process frees its data soon.
 // If it dies before, another does within minutes.
@@ -36,11 +29,15 @@ func (h *Host) Tidy(family store.NS) {
 }
 
 // tidy frees what nobody needs any more: at once where this process is told to, and
-// now and then everywhere. Each step is complete in itself, and two processes that do
+// within minutes of any change. Each step is complete in itself, and two processes that do
 // the same are no harm.
 func (h *Host) tidy() {
+	jobs := schedule.Start(h.cfg.Store, clustertime.Now, h.log)
+	defer jobs.Close()
+	jobs.Add(catalog.FamilyJob("volume-space", h.tidyFamily), schedule.Periodic("volume-orphan-journals", time.Hour, h.dropOrphanLogs))
+	logs := time.NewTicker(tidyEvery)
+	defer logs.Stop()
 	for {
-		t := time.NewTimer(tidyEvery/2 + rand.N(tidyEvery/2))
 		select {
 		case <-h.untidy:
 			h.mu.Lock()
@@ -48,15 +45,12 @@ func (h *Host) tidy() {
 			h.mu.untidy = make(map[store.NS]bool)
 			h.mu.Unlock()
 			for ns := range families {
-				h.later(h.tidyFamily(h.life, ns))
+				_, err := h.tidyFamily(h.life, ns)
+				h.later(err)
 			}
-		case <-t.C:
-			if mine, err := h.turn(h.life); err == nil && mine {
-				h.later(h.tidyAll(h.life))
-			}
+		case <-logs.C:
+			h.later(h.dropChangedLogs(h.life))
 		case <-h.life.Done():
-		}
-		if t.Stop(); h.life.Err() != nil {
 			return
 		}
 	}
@@ -69,42 +63,23 @@ func (h *Host) later(err error) {
 	}
 }
 
-// turn reports whether this process is the one to look through everything now.
-func (h *Host) turn(ctx context.Context) (bool, error) {
-	n, err := h.cfg.Catalog.Note(ctx, tidyNote)
-	if err != nil {
-		return false, err
-	}
-	if len(n.Value) == 9 && clustertime.Since(time.UnixMilli(int64(binary.BigEndian.Uint64(n.Value[1:])))).Abs() < tidyEvery {
-		return false, nil
-	}
-	n.Value = binary.BigEndian.AppendUint64([]byte{tidyFormat}, uint64(clustertime.Now().UnixMilli()))
-	err = h.cfg.Catalog.SetNote(ctx, "", n)
-	return err == nil, err
-}
-
-// tidyAll goes on behind what fails.
-func (h *Host) tidyAll(ctx context.Context) error {
-	families, err := h.cfg.Catalog.Families(ctx, "", false)
-	errs := []error{err}
-	for _, ns := range families {
-		errs = append(errs, h.tidyFamily(ctx, ns))
-	}
-	return errors.Join(append(errs, h.dropLogs(ctx))...)
-}
-
 // tidyFamily frees what was deleted, and makes clones of clones independent. What is
 // left of blobs that are mostly dead is rewritten by the owners of the volumes, or, if
 // there are none, here.
-func (h *Host) tidyFamily(ctx context.Context, ns store.NS) error {
+func (h *Host) tidyFamily(ctx context.Context, ns store.NS) (next schedule.Next, _ error) {
+	h.changed.add(ns)
 	freed, err := h.sweep(ctx, ns)
 	if err != nil {
-		return err
+		return next, err
 	}
 	flattened, owned := 0, false
 	err = h.eachVolume(ctx, ns, func(v *machine.Volume) error {
-		if err := h.adopt(ctx, catalog.VolumeID{Family: ns, Branch: v.Branch}, nil); !errors.Is(err, errJournalsKept) {
-			h.later(err)
+		unadopted := h.adopt(ctx, catalog.VolumeID{Family: ns, Branch: v.Branch}, nil)
+		if !errors.Is(unadopted, errJournalsKept) {
+			h.later(unadopted)
+		}
+		if unadopted != nil || v.Owner != "" { // an owner's death changes no row
+			next = schedule.After(tidyEvery, "the next check of a volume's journal")
 		}
 		owned = owned || v.Owner != ""
 		if v.Depth <= machine.FlattenDepth {
@@ -118,13 +93,13 @@ func (h *Host) tidyFamily(ctx context.Context, ns store.NS) error {
 		err = volume.Compact(ctx, h.volumes, ns)
 	}
 	if err != nil {
-		return err
+		return next, err
 	}
 	more, err := h.sweep(ctx, ns) // of what flattening let go
 	if freed+more+flattened > 0 {
 		h.log.Info("freed the space of volumes", "family", ns.ID(), "blobs", freed+more, "flattened_volumes", flattened)
 	}
-	return err
+	return next, err
 }
 
 func (h *Host) sweep(ctx context.Context, ns store.NS) (blobs int, err error) {

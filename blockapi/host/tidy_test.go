@@ -87,7 +87,8 @@ func TestTidyKeepsContents(t *testing.T) {
 	require.NotZero(t, sparseNow())
 	require.NoError(t, a.Release(ctx, id)) // an owner would rewrite the blobs itself, later
 	require.NoError(t, a.Release(ctx, deep))
-	require.NoError(t, a.tidyFamily(ctx, id.Family))
+	_, untidy := a.tidyFamily(ctx, id.Family)
+	require.NoError(t, untidy)
 	require.Zero(t, sparseNow())
 	row, err := rows.Volume(ctx, deep.Family, deep.Branch)
 	require.NoError(t, err)
@@ -117,7 +118,7 @@ func TestDeletedVolumesAreFreed(t *testing.T) {
 }
 
 // TestOneProcessTidies deletes a volume without a word, as a process does that dies
-// behind the command: one of the others frees it within the hour, and only one looks.
+// behind the command: one of the others frees it within the hour.
 func TestOneProcessTidies(t *testing.T) {
 	inBubble(t, gp3, func(t *testing.T, w *world, _ catalog.VolumeID, p [3]*process) {
 		family, err := catalog.New(w.store).CreateFamily(t.Context(), "o", "")
@@ -131,16 +132,6 @@ func TestOneProcessTidies(t *testing.T) {
 		p[0].kill()
 		time.Sleep(time.Hour)
 		require.Less(t, w.store.Stats().Referenced, before)
-
-		// All ask at once: one of them has the turn.
-		time.Sleep(tidyEvery)
-		turns := 0
-		for _, p := range p[1:] {
-			if mine, err := p.turn(t.Context()); err == nil && mine {
-				turns++
-			}
-		}
-		require.LessOrEqual(t, turns, 1)
 	})
 }
 
@@ -176,7 +167,8 @@ func TestLeftSegmentsAreDropped(t *testing.T) {
 		require.Greater(t, now, first)
 		require.NotZero(t, left)
 
-		require.NoError(t, p[1].dropLogs(ctx))
+		p[1].changed.add(id.Family)
+		require.NoError(t, p[1].dropChangedLogs(ctx))
 		_, left = segments()
 		require.Zero(t, left)
 		require.NoError(t, stamp(ctx, d, 0, 5))
@@ -221,7 +213,7 @@ func TestLeftLogsAreDropped(t *testing.T) {
 	w.journals.Start(1)
 	w.journals.Start(2)
 	left := logs()
-	require.NoError(t, a.dropLogs(ctx))
+	require.NoError(t, a.dropOrphanLogs(ctx))
 	require.Less(t, logs(), left)
 	for _, h := range w.journals.Holders() {
 		list, err := w.journals.Logs(ctx, h, store.Log{}, 100)

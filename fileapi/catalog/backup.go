@@ -5,11 +5,10 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
-	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/internal/schedule"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -52,22 +51,11 @@ func (c *Catalog) RecoveryPoints(ctx context.Context, f *Filesystem) ([]machine.
 
 // RunBackups takes recovery points and deletes the old ones, until ctx ends.
 func (c *Catalog) RunBackups(ctx context.Context) {
-	type round struct {
-		name    string
-		version uint64
-	}
-	var done sync.Map // by namespace: a filesystem is asked once a day, and when its settings change
-	c.Attend(ctx, "taking the daily recovery point", func(s *Settings) bool { return s.Backup != nil }, func(ctx context.Context, f *Filesystem) error {
-		this := round{c.now().UTC().Truncate(c.Day).Format(pointName), f.Version()}
-		if last, _ := done.Load(f.NS); last == this {
-			return nil
-		}
-		err := c.rotate(ctx, f, this.name)
-		if err == nil {
-			done.Store(f.NS, this)
-		}
-		return err
-	}, retry.Sleep)
+	c.Serve(ctx, Job("backup", func(s *Settings) bool { return s.Backup != nil }, func(ctx context.Context, f *Filesystem) (schedule.Next, error) {
+		today := c.now().UTC().Truncate(c.Day)
+		err := c.rotate(ctx, f, today.Format(pointName))
+		return schedule.After(today.Add(c.Day).Sub(c.now()), "the next day"), err
+	}))
 }
 
 // rotate takes the recovery point of a day if it is missing, and deletes those that have had their

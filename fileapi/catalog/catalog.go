@@ -26,12 +26,11 @@ type Catalog struct {
 	store store.Store
 	log   *slog.Logger
 	now   func() time.Time
-	due   chan struct{} // something was deleted here
 }
 
 // New returns the catalogue of a store. It starts nothing; see [Catalog.Run].
 func New(s store.Store, log *slog.Logger) *Catalog {
-	return &Catalog{Day: Day, store: s, log: log, now: clustertime.Now, due: make(chan struct{}, 1)}
+	return &Catalog{Day: Day, store: s, log: log, now: clustertime.Now}
 }
 
 // Filesystem is an entry of the catalogue.
@@ -145,10 +144,10 @@ func (c *Catalog) format(ctx context.Context, f *Filesystem) error {
 		_, err = c.Rows(f).IndexBlobs(ctx)
 	}
 	if err == nil {
-		err = c.divide(ctx, f)
-	}
-	if err == nil {
-		err = c.upgradeRemovals(ctx, f)
+		err = c.upgrade(ctx, f)
+		if store.Is(err, store.KindNoSpace) { // housekeeping does it later
+			return nil
+		}
 	}
 	if store.ReasonOf(err) == machine.ReasonDeleted { // and its entry is not marked yet
 		return taken(f.Name, onItsWay)

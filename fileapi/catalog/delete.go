@@ -18,12 +18,7 @@ func (c *Catalog) Delete(ctx context.Context, f *Filesystem, force bool) error {
 	if err := c.Rows(f).End(ctx, &machine.End{Force: force}); err != nil {
 		return err
 	}
-	err := c.mark(ctx, f)
-	select {
-	case c.due <- struct{}{}:
-	default:
-	}
-	return err
+	return c.mark(ctx, f)
 }
 
 // mark notes in the registry that a filesystem was ended.
@@ -54,9 +49,6 @@ func lost(err error) bool {
 
 // bury takes away what is left of a filesystem that was ended, and then its entry.
 func (c *Catalog) bury(ctx context.Context, f *Filesystem) error {
-	if err := c.mark(ctx, f); err != nil {
-		return err
-	}
 	_, to, _, err := c.Replicated(ctx, f)
 	if err == nil && to != nil { // its replication began while it was deleted
 		err = c.sever(ctx, f, to)

@@ -10,7 +10,6 @@ import (
 )
 
 // divide gives a filesystem its regions, unless it has them, is a replica, or the cluster's version is too old.
-// On a full disk it waits for a later pass, because housekeeping must go on to free space.
 func (c *Catalog) divide(ctx context.Context, f *Filesystem) error {
 	l, err := c.Rows(f).Layout(ctx)
 	if err != nil || l.First != 0 {
@@ -23,7 +22,7 @@ func (c *Catalog) divide(ctx context.Context, f *Filesystem) error {
 }
 
 func unlessTooEarly(err error) error {
-	if store.ReasonOf(err) == version.Reason || store.Is(err, store.KindUnknownFormat) || store.Is(err, store.KindNoSpace) {
+	if store.ReasonOf(err) == version.Reason || store.Is(err, store.KindUnknownFormat) {
 		return nil
 	}
 	return err

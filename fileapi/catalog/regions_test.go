@@ -30,6 +30,9 @@ func TestFullDiskPostponesRegions(t *testing.T) {
 	f := create(t, c, "old", "alice")
 	c.now = func() time.Time { return time.Now().Add(2 * tidyEvery) }
 	for _, rejection = range []error{&store.Error{Kind: store.KindNoSpace}, nil} {
+		_, err := c.Rows(f).TakeSnapshot(ctx, &machine.TakeSnapshot{Name: "s"})
+		require.NoError(t, err)
+		require.NoError(t, c.Rows(f).DeleteSnapshot(ctx, &machine.DeleteSnapshot{Name: "s"}))
 		reaps = 0
 		require.NoError(t, c.Tidy(t.Context()))
 		require.Positive(t, reaps)

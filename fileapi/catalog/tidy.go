@@ -1,71 +1,80 @@
 package catalog
 
 import (
+	"cmp"
 	"context"
-	"errors"
-	"fmt"
-	"math/rand/v2"
 	"time"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
-	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/internal/schedule"
 	"github.com/cairn-storage/cairn/store"
 )
 
-// tidyEvery is how often each filesystem is looked after, by its mounts or by somebody else.
+// tidyEvery is how often a filesystem with pending work is looked after, by its mounts or by somebody else.
 const tidyEvery = 5 * time.Minute
 
-// Run tidies now and then, and at once when something was deleted here, until ctx ends.
-func (c *Catalog) Run(ctx context.Context) {
-	for {
-		if retry.SleepOrWake(ctx, tidyEvery/2+rand.N(tidyEvery/2), c.due) != nil {
-			return
-		}
-		if err := c.Tidy(ctx); err != nil && ctx.Err() == nil {
-			c.log.Warn("filesystem housekeeping failed and will be retried", "err", err)
-		}
-	}
-}
+// Run tidies until ctx ends.
+func (c *Catalog) Run(ctx context.Context) { c.Serve(ctx, c.tidyJobs()...) }
 
-// Tidy completes what was begun, takes deleted filesystems away, and removes in the others
-// what nobody can reach any more, unless that was done in the last minutes. It goes on
-// behind what fails and returns all errors. Any number may run at once.
+// Tidy does now what [Catalog.Run] does. It goes on behind what fails and returns all errors.
 func (c *Catalog) Tidy(ctx context.Context) error {
-	all, err := c.List(ctx, "")
-	errs := []error{err}
-	for _, f := range all {
-		if err := c.tidy(ctx, f); err != nil {
-			errs = append(errs, fmt.Errorf("filesystem %s: %w", f.Name, err))
-		}
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-	}
-	return errors.Join(errs...)
+	_, err := schedule.RunAll(ctx, c.store, c.tidyJobs()...)
+	return err
 }
 
-func (c *Catalog) tidy(ctx context.Context, f *Filesystem) error {
+// tidyJobs complete what was begun, take deleted filesystems away, and remove in the others
+// what nobody can reach any more, unless that was done in the last minutes. Any number may run at once.
+func (c *Catalog) tidyJobs() []schedule.Job {
+	housekeeping := Job("housekeeping", nil, c.tidy)
+	housekeeping.Watches = store.AllCols
+	housekeeping.Delay = tidyEvery
+	deletion := Job("deletion", nil, c.tidy)
+	deletion.Wants = func(n store.Name) bool { return n.State == store.NameDeleting }
+	return []schedule.Job{housekeeping, deletion}
+}
+
+func (c *Catalog) tidy(ctx context.Context, f *Filesystem) (schedule.Next, error) {
 	s, err := c.Rows(f).Status(ctx)
-	if err == nil && !s.Ended {
-		err = c.divide(ctx, f)
-	}
-	if err == nil && !s.Ended {
-		err = c.upgradeRemovals(ctx, f)
-	}
 	switch {
 	case store.ReasonOf(err) == machine.ReasonStale:
-		return c.format(ctx, f)
-	case store.Is(err, store.KindNotFound): // its namespace: somebody was faster
-		return nil
-	case err != nil || c.now().Sub(s.Reaped.Std()).Abs() < tidyEvery:
-		return err
+		return schedule.Idle, c.format(ctx, f)
+	case err != nil:
+		return schedule.Idle, err
+	case s.Ended && f.Deleting:
+		return schedule.Idle, c.bury(ctx, f)
 	case s.Ended:
-		return c.bury(ctx, f)
+		return schedule.Idle, c.mark(ctx, f)
+	}
+	next := schedule.Idle
+	switch err := c.upgrade(ctx, f); {
+	case store.Is(err, store.KindNoSpace): // reaping must go on, to free space
+		next = schedule.After(tidyEvery, "free space")
+	case err != nil:
+		return next, err
+	}
+	again, err := c.reap(ctx, f, s)
+	return next.Or(again), err
+}
+
+// upgrade turns on the features that the cluster version allows.
+func (c *Catalog) upgrade(ctx context.Context, f *Filesystem) error {
+	return cmp.Or(c.divide(ctx, f), c.upgradeRemovals(ctx, f))
+}
+
+func (c *Catalog) reap(ctx context.Context, f *Filesystem, s *machine.Status) (schedule.Next, error) {
+	const reason = "sessions, uploads or the trash to expire"
+	due, err := c.Rows(f).ReapDue(ctx)
+	if err != nil || due == 0 {
+		return schedule.Idle, err
+	}
+	wait := max(due.Std().Sub(c.now()), tidyEvery-c.now().Sub(s.Reaped.Std()).Abs())
+	if wait > 0 {
+		return schedule.After(wait, reason), nil
 	}
 	for {
 		r, err := c.Rows(f).Reap(ctx)
 		if err != nil || !r.More {
-			return err
+			return schedule.After(tidyEvery, reason), err
 		}
 	}
 }

@@ -18,7 +18,7 @@ type Removed struct {
 
 // SetTrash sets how long what is removed from a filesystem can be restored; 0: not at all.
 func (c *Catalog) SetTrash(ctx context.Context, f *Filesystem, keep time.Duration) error {
-	if err := c.upgradeRemovals(ctx, f); err != nil {
+	if err := c.upgradeRemovals(ctx, f); err != nil && !store.Is(err, store.KindNoSpace) {
 		return err
 	}
 	return c.Rows(f).SetTrash(ctx, &machine.SetTrash{Keep: uint64(keep.Milliseconds())})

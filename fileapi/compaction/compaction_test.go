@@ -336,7 +336,7 @@ func TestFullCluster(t *testing.T) {
 		require.Positive(t, p.puts.Load())
 		require.Less(t, p.puts.Load(), int64(15))
 		room.Store(true)
-		time.Sleep(maxBackoff + restTime)
+		time.Sleep(time.Minute + restTime)
 		e.requireBound(1600 * kib)
 		e.check()
 	})

@@ -9,8 +9,8 @@
 // the storage class, and changes no attribute, usage or ETag.
 //
 // Every process runs [Worker.Run]; no mount is needed. One worker at a time holds the claim on a
-// filesystem, which only avoids duplicate work. An idle filesystem costs each process one small
-// read every few seconds. The state machine lists the blobs that lose bytes, so the work follows
+// filesystem, which only avoids duplicate work. The scheduler starts a pass within seconds of a
+// change. The state machine lists the blobs that lose bytes, so the work follows
 // the garbage. Only the first pass over a filesystem reads all its chunk rows, to index them.
 //
 // # What is rewritten when

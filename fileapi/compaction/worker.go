@@ -4,25 +4,20 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/machine"
-	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/internal/schedule"
 	"github.com/cairn-storage/cairn/store"
 )
 
 const (
-	// pollGap limits how often a process polls, however many filesystems there are.
-	pollGap = 10 * time.Millisecond
+	// passDelay is how long a change may wait for a pass.
+	passDelay = 5 * time.Second
 	// stallTimeout is how long a claim must go without renewal before it is taken over.
 	stallTimeout = 10 * time.Second
-	// The wait after a failed pass doubles from minBackoff to maxBackoff.
-	minBackoff = 5 * time.Second
-	maxBackoff = time.Minute
 )
 
 // Worker compacts filesystems. Its methods may be called concurrently for different filesystems.
@@ -31,16 +26,12 @@ type Worker struct {
 	blobs store.Blobs
 	keys  *kms.Service
 	id    uint64
-
-	pending sync.Map // store.NS to *pending, for the filesystems that have a backlog
 }
 
-// pending is what a worker remembers between the passes over one filesystem.
-type pending struct {
-	round   uint64    // last seen under another worker's claim
-	since   time.Time // when it was first seen
-	backoff retry.Backoff
-	retry   time.Time // no pass begins before it
+// otherClaim is what a worker remembers of another worker's claim.
+type otherClaim struct {
+	round uint64
+	since time.Time // when that round was first seen
 }
 
 // New returns a worker. It starts nothing.
@@ -50,51 +41,37 @@ func New(files *catalog.Catalog, blobs store.Blobs, keys *kms.Service) *Worker {
 
 // Run compacts all filesystems until ctx ends.
 func (w *Worker) Run(ctx context.Context) {
-	var polled atomic.Int64
-	all := func(*catalog.Settings) bool {
-		polled.Add(1)
-		return true
+	job := catalog.Job("compaction", nil, nil)
+	job.Watches = store.AllCols
+	job.Delay = passDelay
+	job.Run = func(ctx context.Context, run *schedule.Run) (schedule.Next, error) {
+		switch err := w.tryPass(ctx, run); {
+		case errors.Is(err, errClaimed):
+			return schedule.Leased(passDelay), nil
+		case store.ReasonOf(err) == machine.ReasonDeleted:
+			return schedule.Idle, nil
+		default: // a claim is a change, so passes follow each other until the backlog is empty
+			return schedule.Idle, err
+		}
 	}
-	w.files.Attend(ctx, "compaction", all, w.Pass, func(ctx context.Context, usual time.Duration) error {
-		return retry.Sleep(ctx, max(usual/2, time.Duration(polled.Swap(0))*pollGap))
-	})
+	w.files.Serve(ctx, job)
 }
 
-// Pass works off the backlog of a filesystem, unless another worker is at it or the last pass
-// failed a short while ago.
-func (w *Worker) Pass(ctx context.Context, f *catalog.Filesystem) error {
-	v, _ := w.pending.LoadOrStore(f.NS, &pending{backoff: retry.Exponential(minBackoff, maxBackoff)})
-	state := v.(*pending)
-	if time.Now().Before(state.retry) {
-		return nil
-	}
-	switch err := w.tryPass(ctx, f, state); {
-	case err == nil, errors.Is(err, errClaimed):
-		state.backoff.Reset()
-	case store.ReasonOf(err) == machine.ReasonDeleted:
-		w.pending.Delete(f.NS)
-	default:
-		state.retry = time.Now().Add(state.backoff.Next())
-		return err
-	}
-	return nil
-}
-
-func (w *Worker) tryPass(ctx context.Context, f *catalog.Filesystem, state *pending) error {
+// tryPass works off the backlog of a filesystem, unless another worker is at it.
+func (w *Worker) tryPass(ctx context.Context, run *schedule.Run) error {
+	f := catalog.Of(run.Resource)
 	rows := w.files.Rows(f)
 	backlog, err := rows.Backlog(ctx)
-	if err != nil {
+	if err != nil || backlog.Empty() {
 		return err
 	}
-	if backlog.Empty() {
-		w.pending.Delete(f.NS)
-		return nil
-	}
 	if backlog.Worker != 0 && backlog.Worker != w.id {
-		if state.round != backlog.Round {
-			state.round, state.since = backlog.Round, time.Now()
+		other, _ := run.Memo.(otherClaim)
+		if other.round != backlog.Round {
+			other = otherClaim{backlog.Round, time.Now()}
+			run.Memo = other
 		}
-		if time.Since(state.since) < stallTimeout {
+		if time.Since(other.since) < stallTimeout {
 			return errClaimed
 		}
 	}
@@ -106,9 +83,8 @@ func (w *Worker) tryPass(ctx context.Context, f *catalog.Filesystem, state *pend
 	if err := p.claim(ctx, backlog.Round); err != nil {
 		return err
 	}
-	if err = p.run(ctx, backlog); p.progress {
-		state.backoff.Reset()
-	}
+	err = p.run(ctx, backlog)
+	run.Progressed = p.progress
 	// A claim that is not released stalls, and is taken over.
 	_, _ = rows.ClaimCompaction(ctx, &machine.ClaimCompaction{Worker: w.id, Release: true})
 	return err

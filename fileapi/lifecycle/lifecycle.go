@@ -10,6 +10,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/internal/schedule"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -29,7 +30,29 @@ func New(files *catalog.Catalog, blobs store.Blobs, keys *kms.Service) *Worker {
 
 // Run moves files until ctx ends.
 func (w *Worker) Run(ctx context.Context) {
-	w.files.Attend(ctx, "moving files between tiers", func(s *catalog.Settings) bool { return s.Tiers }, w.Pass, w.rest)
+	job := catalog.Job("tiering", func(s *catalog.Settings) bool { return s.Tiers }, w.step)
+	job.Watches = machine.LifecycleCols
+	job.Delay = passDelay
+	w.files.Serve(ctx, job)
+}
+
+// passDelay is the least time between two looks at a filesystem.
+const passDelay = 5 * time.Second
+
+// step runs a pass that is due, and returns when the next one is.
+func (w *Worker) step(ctx context.Context, f *catalog.Filesystem) (schedule.Next, error) {
+	if err := w.Pass(ctx, f); err != nil {
+		return schedule.Idle, err
+	}
+	l, err := w.files.Rows(f).Lifecycle(ctx)
+	next := l.Ended + store.Time(l.Day/24)
+	switch {
+	case err != nil || !l.Due(next):
+		return schedule.Idle, err
+	case l.Next != 0:
+		return schedule.Leased(passDelay), nil
+	}
+	return schedule.After(max(next.Std().Sub(w.files.Now()), passDelay), "the next pass"), nil
 }
 
 // Pass goes on with a pass through a filesystem to its end, if it is time and nobody else does. So

@@ -150,6 +150,7 @@ const (
 	queryUpgraded opcode = 190
 	queryRemovals opcode = 191
 	queryLent     opcode = 192
+	queryReapDue  opcode = 193
 )
 
 // commands are all commands by their number. Those that only let go of something
@@ -280,6 +281,7 @@ var queries = wire.Table[opcode, query]{
 		queryUpgraded: {Name: "read whether removals are upgraded", Make: func() query { return &askUpgraded{} }},
 		queryRemovals: {Name: "list removed names", Make: func() query { return &askRemovals{} }},
 		queryLent:     {Name: "list delegated directories", Make: func() query { return &askLent{} }},
+		queryReapDue:  {Name: "read next housekeeping", Make: func() query { return &askReapDue{} }},
 
 		queryFile:   {Name: "open path", Make: func() query { return &askFile{} }},
 		queryPaths:  {Name: "list paths", Make: func() query { return &askPaths{} }},

@@ -140,7 +140,7 @@ var samples = map[opcode]wirer{
 	opSetTrash: &SetTrash{300}, opEmptyTrash: &EmptyTrash{}, opRestore: &Restore{1, Root + 1}, queryTrash: &askTrash{1, Root, 2},
 	opUpgradeRemovals: &upgradeRemovals{}, opRestoreName: &RestoreName{TrashKey{1, Root + 1, Root, "name"}, 2, 2 * Root, "new", -3},
 	opCopyDirectory: &CopyDirectory{2 * Root, Root, "name"},
-	queryUpgraded:   &askUpgraded{}, queryRemovals: &askRemovals{[]byte("after"), 2}, queryLent: &askLent{Root},
+	queryUpgraded:   &askUpgraded{}, queryRemovals: &askRemovals{[]byte("after"), 2}, queryLent: &askLent{Root}, queryReapDue: &askReapDue{},
 	opFollow: &Follow{true}, opNext: &Next{1}, opMakeReplica: &MakeReplica{store.MakeNS(store.KindFile, 7)}, opAttend: &Attend{1, "no space"},
 	opReceive: &Receive{1, 2, []byte("from"), testChanges(), testPlaced}, opReveal: &Reveal{1}, opRelease: &Release{},
 	opSpend: &Spend{300, 2, 1 << 20}, queryLoad: &askLoad{},

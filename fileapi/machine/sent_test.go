@@ -29,6 +29,7 @@ func TestCommandsOfMounts(t *testing.T) {
 	whole := map[opcode]bool{queryRagged: true, querySessions: true, queryUsers: true, queryHoldings: true, queryBelow: true, querySnapshots: true, queryTrash: true, queryFile: true, queryPaths: true, queryStages: true, queryChanges: true, queryReplica: true, queryLeft: true, queryLoad: true, queryLifecycle: true, queryTransitions: true}
 	whole[queryBacklog], whole[queryCandidates], whole[queryBlobUse], whole[queryLayout] = true, true, true, true
 	whole[queryRemovals], whole[queryLent] = true, true
+	whole[queryReapDue] = true
 	for op, k := range queries.Kinds {
 		s, err := ReadQuery(message(op, samples[op]))
 		require.NoError(t, err)

@@ -10,6 +10,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/internal/schedule"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -33,7 +34,27 @@ func New(files *catalog.Catalog, blobs store.Blobs, keys *kms.Service) *Replicat
 // Run copies until ctx ends.
 func (r *Replicator) Run(ctx context.Context) {
 	replicated := func(s *catalog.Settings) bool { return s.Replication != nil }
-	r.files.Attend(ctx, "copying a filesystem", replicated, func(ctx context.Context, f *catalog.Filesystem) error { return r.Copy(ctx, f.Name) }, r.rest)
+	job := catalog.Job("replication", replicated, r.step)
+	job.Delay = lookEvery
+	r.files.Serve(ctx, job)
+}
+
+// lookEvery is the least time between two looks at a replication.
+const lookEvery = 5 * time.Second
+
+// step copies a round that is due, and returns when the next one is.
+func (r *Replicator) step(ctx context.Context, f *catalog.Filesystem) (schedule.Next, error) {
+	if err := r.Copy(ctx, f.Name); err != nil {
+		return schedule.Idle, err
+	}
+	_, to, now, err := r.files.Replicated(ctx, f)
+	if err != nil || to == nil {
+		return schedule.After(lookEvery, "the replica to exist"), err
+	}
+	if now.Round != 0 {
+		return schedule.Leased(lookEvery), nil
+	}
+	return schedule.After(max(Every-clustertime.Since(now.Taken.Std()), lookEvery), "the next round"), nil
 }
 
 // Copy goes on with a filesystem's replication to the end of a round, if it is time and nobody

@@ -34,11 +34,13 @@ func open(t testing.TB, dir string, m store.Machine) *local.Cell {
 // TestStore runs the suite of stores on the store that moves between nodes.
 func TestStore(t *testing.T) {
 	t.Parallel()
-	storetest.Run(t, func(t testing.TB, m store.Machine) store.Store {
+	openStore := func(t testing.TB, m store.Machine) store.Store {
 		c := open(t, t.TempDir(), m)
 		t.Cleanup(func() { require.NoError(t, c.Close()) })
 		return c.Store()
-	})
+	}
+	storetest.Run(t, openStore)
+	t.Run("jobs", func(t *testing.T) { storetest.RunJobs(t, openStore) })
 }
 
 // TestJournals runs the suite of journals, and kills a holder's node.

@@ -12,8 +12,8 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// atGroup runs try at the leader of a group.
-func (c *Client) atGroup(ctx context.Context, group uint32, try func(context.Context, placement.NodeID) error) error {
+// AtGroup runs try at the leader of a group.
+func (c *Client) AtGroup(ctx context.Context, group uint32, try func(context.Context, placement.NodeID) error) error {
 	return c.finder.Call(ctx, func(context.Context) (leader.Target, error) {
 		t := leader.Target{Group: raftgroup.GroupID(group), Members: c.root.View().GroupNodes(group)}
 		if len(t.Members) == 0 {
@@ -28,7 +28,7 @@ func (c *Client) toGroup(ctx context.Context, group uint32, cmd *pb.MetaCommand)
 	session := c.sessions.With(raftgroup.GroupID(group))
 	name := session.Begin()
 	defer session.End(name.Seq)
-	return c.atGroup(ctx, group, func(ctx context.Context, to placement.NodeID) error {
+	return c.AtGroup(ctx, group, func(ctx context.Context, to placement.NodeID) error {
 		_, err := c.send(ctx, to, group, name, cmd)
 		return err
 	})
@@ -62,7 +62,7 @@ func (c *Client) reshape(ctx context.Context, ns store.NS, group uint32, force b
 // has of all whose ranges have changed.
 func (c *Client) Layouts(ctx context.Context, group uint32, ns store.NS) ([]*pb.MetaLayout, error) {
 	var layouts []*pb.MetaLayout
-	err := c.atGroup(ctx, group, func(ctx context.Context, to placement.NodeID) error {
+	err := c.AtGroup(ctx, group, func(ctx context.Context, to placement.NodeID) error {
 		reply, err := rpc.MetaLayouts.Call(ctx, c.fabric, to, &pb.MetaAskRequest{Group: group, Ns: uint64(ns)})
 		layouts = reply.GetLayouts()
 		return err

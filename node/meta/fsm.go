@@ -17,14 +17,15 @@ import (
 // queue and the owed shards, and runs the machines. Its state is the rows; the
 // mirror follows from them.
 type fsm struct {
-	machines map[store.Kind]store.Machine
-	mirror   *mirror
-	bells    bells.Bells
-	rung     []bells.Bell // by commands whose effect is not visible yet; of the FSM goroutine
-	rewound  rewoundFence // of the FSM goroutine
-	pause    atomic.Pointer[pause]
-	gate     gate
-	tap      atomic.Pointer[tap] // of the move that this replica runs
+	machines  map[store.Kind]store.Machine
+	mirror    *mirror
+	bells     bells.Bells
+	rung      []bells.Bell // by commands whose effect is not visible yet; of the FSM goroutine
+	rewound   rewoundFence // of the FSM goroutine
+	pause     atomic.Pointer[pause]
+	gate      gate
+	tap       atomic.Pointer[tap]              // of the move that this replica runs
+	committed func(iter.Seq[raftgroup.Change]) // may be nil
 }
 
 var _ raftgroup.CommitObserver = (*fsm)(nil)
@@ -140,6 +141,9 @@ func (f *fsm) Committed(_ uint64, _ store.Time, changes iter.Seq[raftgroup.Chang
 	f.gate.publish()
 	f.bells.Ring(f.rung)
 	f.rung = f.rung[:0]
+	if f.committed != nil {
+		f.committed(changes)
+	}
 }
 
 // adopt takes in a range that this group was given. Range ids are never reused

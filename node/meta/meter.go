@@ -25,6 +25,7 @@ type meter struct {
 
 	surveying sync.Mutex
 	term      uint64 // in which the ranges were watched
+	dormant   dormant
 }
 
 type usage struct {

@@ -3,9 +3,11 @@ package meta
 import (
 	"context"
 	"encoding/binary"
+	"iter"
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/cairn-storage/cairn/internal/capacity"
 	"github.com/cairn-storage/cairn/node/fabric"
@@ -36,6 +38,7 @@ type Server struct {
 	view     *root.View
 	log      *slog.Logger
 	machines map[store.Kind]store.Machine
+	observer atomic.Pointer[Observer]
 
 	mu     sync.RWMutex
 	groups map[uint32]*replica
@@ -89,11 +92,13 @@ func (s *Server) Open(id uint32, members []raftgroup.Member) error {
 		return nil
 	}
 	f := newFSM(s.machines)
+	f.committed = func(changes iter.Seq[raftgroup.Change]) { s.committed(id, changes) }
 	g, err := s.host.Start(raftgroup.GroupConfig{ID: raftgroup.GroupID(id), Members: members}, f)
 	if err != nil {
 		return err
 	}
 	g.Observe(func(bool, uint64) { f.bells.RingAll() }) // another replica has the news from now on
+	g.Observe(func(leads bool, _ uint64) { s.leaderChanged(id, leads) })
 	s.groups[id] = &replica{Group: g, fsm: f}
 	return nil
 }

@@ -44,14 +44,15 @@ func (s *Server) surveyGroup(g *replica, q *pb.MetaSurvey) (*pb.GroupLoad, error
 	g.meter.surveying.Lock()
 	defer g.meter.surveying.Unlock()
 	term := g.Stats().Term
+	namespaces := g.meter.surveyed(g.mirror, q.Listing || term != g.meter.term)
 	for key := range g.meter.ranges.Range {
-		if r := key.(*rangeRow); term != g.meter.term || g.mirror.of(r.ns).find(r.start) != r {
+		if r := key.(*rangeRow); term != g.meter.term || g.mirror.of(r.ns).find(r.start) != r || len(s.view.Ranges(r.ns)) == 0 {
 			g.meter.ranges.Delete(key)
 		}
 	}
 	g.meter.term = term
-	load, began := &pb.GroupLoad{Group: uint32(g.ID()), Measured: true}, time.Now()
-	for ns, has := range g.mirror.all {
+	load, began := &pb.GroupLoad{Group: uint32(g.ID()), Measured: true, Bytes: g.meter.dormant.bytes}, time.Now()
+	for ns, has := range namespaces {
 		if q.Ns != 0 && store.NS(q.Ns) != ns || len(s.view.Ranges(ns)) == 0 {
 			continue
 		}
@@ -81,6 +82,7 @@ func (s *Server) surveyGroup(g *replica, q *pb.MetaSurvey) (*pb.GroupLoad, error
 		return load, nil
 	}
 	load.Ranges = notable(load.Ranges, q.SmallBytes)
+	g.meter.rest(load.Ranges)
 	for _, x := range load.Ranges {
 		if err := g.alignSplitKeys(x); err != nil {
 			return nil, err

@@ -35,6 +35,7 @@ type View struct {
 	pgEpoch  uint64                 // epoch of the last change of policies, groups or disks
 
 	accessChanges uint64 // see [View.AccessChanges]
+	observer      func(Change)
 }
 
 // NewView returns a view without rows, at epoch 0.
@@ -68,6 +69,7 @@ func (v *View) Update(rows []*pb.Row, epoch uint64, full bool) error {
 	}
 	if full {
 		v.resetLocked()
+		v.notifyLocked(Change{All: true})
 	}
 	defer func() { v.copied = map[store.NS]bool{} }()
 	for _, r := range rows {

@@ -23,6 +23,9 @@ func (v *View) setRangeLocked(r *pb.Row) error {
 		list, v.copied[ns] = slices.Clone(list), true
 	}
 	i, found := slices.BinarySearchFunc(list, start, func(x *pb.RangeRow, start []byte) int { return bytes.Compare(x.Start, start) })
+	if found || len(list) > 0 {
+		v.notifyLocked(Change{Ranges: ns})
+	}
 	if found {
 		list = slices.Delete(list, i, i+1)
 	}
@@ -52,6 +55,7 @@ func (v *View) setNameLocked(r *pb.Row) error {
 		return store.Errorf(store.KindCorrupt, "update map", "name key of %d bytes", len(r.Key))
 	}
 	kind, name := store.NameKind(r.Key[1]), string(r.Key[2:])
+	v.notifyLocked(Change{Kind: kind, Name: name})
 	if decidesAccess(kind) {
 		v.accessChanges++
 	}

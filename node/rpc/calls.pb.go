@@ -114,6 +114,22 @@ var (
 	}
 )
 
+// Dispatch assigns background jobs. It stores nothing, and is called only at nodes whose binary
+// knows cluster version 4, so it works before an upgrade is finalized.
+var (
+	// DispatchPoll takes or renews the leases of a metadata group's jobs at its leader. If the caller has a
+	// lease or follows the group, it waits some seconds for changes of the group's rows.
+	DispatchPoll = &Method[*pb.DispatchPoll, *pb.DispatchPollReply]{
+		Number: 0x0801, name: "Dispatch.Poll", plainStream: false,
+		request: protoCodec[*pb.DispatchPoll](), reply: protoCodec[*pb.DispatchPollReply](),
+	}
+	// DispatchList returns the status of the jobs that the node has.
+	DispatchList = &Method[*pb.DispatchList, *pb.DispatchListReply]{
+		Number: 0x0802, name: "Dispatch.List", plainStream: false,
+		request: protoCodec[*pb.DispatchList](), reply: protoCodec[*pb.DispatchListReply](),
+	}
+)
+
 // Fill repairs missing shards.
 var (
 	// FillRepair has a node fetch or rebuild shards that belong on its disks, and returns which are there

@@ -3,7 +3,7 @@
 //
 // A [Job] is an entry of the cluster's registry of names, and every change of it is a
 // compare-and-swap there, durable when the call returns. [Jobs] is what clients do with jobs; a
-// [Worker], of which every gateway has one, moves them on:
+// [Worker], on the gateway that the scheduler chooses, moves them on:
 //
 //	New → Preparing → (Suspended →) Ready → Active → Completing → Complete
 //

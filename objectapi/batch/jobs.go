@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/schedule"
 	"github.com/cairn-storage/cairn/objectapi/s3err"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -199,22 +200,24 @@ func (s Jobs) SetPriority(ctx context.Context, creator, id string, priority int)
 	return err
 }
 
-// Expire drops the jobs that ended long ago, and fails those that nobody has confirmed.
-func (s Jobs) Expire(ctx context.Context) error {
+// expire drops a job that ended long ago, and fails one that nobody has confirmed.
+func (s Jobs) expire(ctx context.Context, j *Job) (schedule.Next, error) {
 	now := s.Now()
-	return s.each(ctx, listRest, "", func(j *Job) (err error) {
-		switch {
-		case j.Status.ended() && now.Sub(j.Ended) > keepEnded:
-			err = s.drop(ctx, j)
-		case j.Status == Suspended && now.Sub(j.Suspended) > keepSuspended:
-			_, err = s.update(ctx, j.Creator, j.ID, func(j *Job) error {
-				if j.Status == Suspended {
-					j.Failure = fail("JobNotConfirmed", "The job was not confirmed within 30 days.")
-					j.become(Failed, now)
-				}
-				return nil
-			})
+	if j.Status.ended() {
+		if wait := keepEnded - now.Sub(j.Ended); wait > 0 {
+			return schedule.After(wait, ""), nil
 		}
-		return err
+		return schedule.Idle, s.drop(ctx, j)
+	}
+	if wait := keepSuspended - now.Sub(j.Suspended); wait > 0 {
+		return schedule.After(wait, "its creator's confirmation"), nil
+	}
+	_, err := s.update(ctx, j.Creator, j.ID, func(j *Job) error {
+		if j.Status == Suspended {
+			j.Failure = fail("JobNotConfirmed", "The job was not confirmed within 30 days.")
+			j.become(Failed, now)
+		}
+		return nil
 	})
+	return schedule.Idle, err
 }

@@ -4,40 +4,41 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"log/slog"
-	"slices"
-	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/cairn-storage/cairn/internal/s3client"
+	"github.com/cairn-storage/cairn/internal/schedule"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (
 	// lease is how long a job waits for a worker that has died, or has met trouble.
 	lease = 30 * time.Second
-	// heartbeat is how often a worker looks for work, renews its lease, and sees a cancellation.
+	// heartbeat is how often a worker renews its lease and sees a cancellation.
 	heartbeat = 2 * time.Second
 	// turnTime is after how long a worker puts a job down and chooses again.
 	turnTime = 30 * time.Second
 )
 
 // errClaimed ends a turn: the job is another worker's.
-var errClaimed = errors.New("another gateway has taken the job")
+var errClaimed = store.Errorf(store.KindConflict, "run batch job", "another gateway has taken the job")
 
 // As returns a client that acts as a job's role, or as its creator's root. Errors:
 // [store.KindNotFound] if that is gone, [store.KindDenied] if the role does not trust jobs.
 type As func(ctx context.Context, j *Job) (s3client.Client, error)
 
-// Worker runs jobs, one at a time.
+// Worker runs the tasks of one job at a time.
 type Worker struct {
 	Jobs Jobs
 
-	tasks  *prometheus.CounterVec
-	as     As
-	log    *slog.Logger
-	nudged chan struct{}
+	tasks *prometheus.CounterVec
+	as    As
+
+	// Owned by the run of TaskJob.
+	top    map[string]int // the highest priority among each creator's running jobs
+	ranked time.Time      // when top was read
 }
 
 // NewTaskCounter returns the metric of a worker.
@@ -48,77 +49,70 @@ func NewTaskCounter() *prometheus.CounterVec {
 }
 
 // NewWorker returns a worker that does nothing yet.
-func NewWorker(jobs Jobs, as As, log *slog.Logger, tasks *prometheus.CounterVec) *Worker {
-	return &Worker{Jobs: jobs, tasks: tasks, as: as, log: log, nudged: make(chan struct{}, 1)}
+func NewWorker(jobs Jobs, as As, tasks *prometheus.CounterVec) *Worker {
+	return &Worker{Jobs: jobs, tasks: tasks, as: as}
 }
 
-// Nudge has the worker look for work now, without waiting for it.
-func (w *Worker) Nudge() {
-	select {
-	case w.nudged <- struct{}{}:
-	default:
+// TaskJob returns the background job that runs tasks. A change of leader does not interrupt a turn,
+// since the successor would repeat the tasks of its slice.
+func (w *Worker) TaskJob() schedule.Job {
+	return schedule.Job{JobSpec: store.JobSpec{Name: "batch-tasks", Of: store.NameBatchJob}, Wants: hasTasks, AtOnce: 1, Finish: true, Run: w.step}
+}
+
+// ControlJob returns the background job that prepares, ends and expires jobs. It does not wait for tasks.
+func (w *Worker) ControlJob() schedule.Job {
+	wants := func(n store.Name) bool { return !hasTasks(n) }
+	return schedule.Job{JobSpec: store.JobSpec{Name: "batch-control", Of: store.NameBatchJob}, Wants: wants, AtOnce: 1, Finish: true, Run: w.step}
+}
+
+func hasTasks(n store.Name) bool {
+	j, err := decode(n)
+	return err == nil && j.running()
+}
+
+func (j *Job) running() bool { return j.Status.in(Ready, Active) }
+
+// step gives a job a turn if it may have one.
+func (w *Worker) step(ctx context.Context, run *schedule.Run) (schedule.Next, error) {
+	j, err := decode(run.Resource)
+	if err != nil {
+		return schedule.Idle, err
 	}
-}
-
-// Run works until ctx ends.
-func (w *Worker) Run(ctx context.Context) {
-	look, expire := time.NewTicker(heartbeat), time.NewTicker(time.Hour)
-	defer look.Stop()
-	defer expire.Stop()
-	for {
-		var err error
-		select {
-		case <-ctx.Done():
-			return
-		case <-look.C:
-			err = w.Work(ctx)
-		case <-w.nudged:
-			err = w.Work(ctx)
-		case <-expire.C:
-			err = w.Jobs.Expire(ctx)
-		}
-		if err != nil && ctx.Err() == nil {
-			w.log.Warn("batch jobs are delayed by an error and will be retried", "err", err)
-		}
+	if run.Resource.Owner == listRest {
+		return w.Jobs.expire(ctx, j)
 	}
-}
-
-// Work runs jobs until there is none that it may take, or one cannot go on for now.
-func (w *Worker) Work(ctx context.Context) error {
-	for {
-		j, err := w.choose(ctx)
-		if j == nil || err != nil {
-			return err
-		}
-		if err := w.takeTurn(ctx, j); err != nil && !errors.Is(err, errClaimed) {
-			return err
-		}
+	if wait := j.Lease.Sub(w.Jobs.Now()); wait > 0 {
+		return schedule.Leased(wait), nil
 	}
+	if j.running() {
+		outranked, err := w.outranked(ctx, j)
+		if err != nil || outranked {
+			return schedule.After(heartbeat, "a batch job of higher priority"), err
+		}
+		w.top = nil // the turn may end the job
+	}
+	err = w.takeTurn(ctx, j)
+	if errors.Is(err, errClaimed) {
+		return schedule.Leased(heartbeat), nil
+	}
+	return schedule.Again, err
 }
 
-// choose returns the job to work on, nil if there is none. Jobs that begin or end come first. Of
-// those with tasks to run, an account's highest priority goes alone, and what has waited longest
-// for a turn gets the next.
-func (w *Worker) choose(ctx context.Context) (*Job, error) {
-	var all []*Job
-	top := map[string]int{}
-	running := func(j *Job) bool { return j.Status.in(Ready, Active) }
-	err := w.Jobs.each(ctx, listWork, "", func(j *Job) error {
-		if all = append(all, j); running(j) {
-			top[j.Creator] = max(top[j.Creator], j.Request.Priority)
+// outranked reports whether the creator has a running job of higher priority. The jobs that wait
+// share one listing for a heartbeat.
+func (w *Worker) outranked(ctx context.Context, j *Job) (bool, error) {
+	if time.Since(w.ranked) < heartbeat && j.Request.Priority < w.top[j.Creator] {
+		return true, nil
+	}
+	w.top = map[string]int{}
+	w.ranked = time.Now()
+	err := w.Jobs.each(ctx, listWork, "", func(other *Job) error {
+		if other.running() {
+			w.top[other.Creator] = max(w.top[other.Creator], other.Request.Priority)
 		}
 		return nil
 	})
-	all = slices.DeleteFunc(all, func(j *Job) bool {
-		return j.Lease.After(w.Jobs.Now()) || running(j) && j.Request.Priority < top[j.Creator]
-	})
-	if err != nil || len(all) == 0 {
-		return nil, err
-	}
-	if i := slices.IndexFunc(all, func(j *Job) bool { return !running(j) }); i >= 0 {
-		return all[i], nil
-	}
-	return slices.MinFunc(all, func(a, b *Job) int { return cmp.Or(a.Claimed.Compare(b.Claimed), a.Created.Compare(b.Created)) }), nil
+	return j.Request.Priority < w.top[j.Creator], err
 }
 
 // takeTurn claims a job and moves it on by one status, or by some slices. After an error the
@@ -143,34 +137,21 @@ func (w *Worker) takeTurn(ctx context.Context, seen *Job) (err error) {
 	return err
 }
 
-// leased works on a job while a goroutine keeps the lease.
+// leased works on a job and keeps the lease. Each renewal looks whether the job is still wanted in
+// the status it had.
 func (t *turn) leased(ctx context.Context, j *Job) error {
-	var keeper sync.WaitGroup
-	defer keeper.Wait()
-	ctx, end := context.WithCancelCause(ctx)
-	defer end(nil)
-	t.wanted, t.unwant = context.WithCancel(ctx)
-	keeper.Go(func() { end(t.keep(ctx, j.Status)) })
-	return cmp.Or(t.work(ctx, j), context.Cause(ctx))
-}
-
-// keep renews the lease, and looks whether the job is still wanted in the status it had.
-func (t *turn) keep(ctx context.Context, had Status) error {
-	tick := time.NewTicker(heartbeat)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-tick.C:
-		}
-		j, err := t.change(ctx, func(j *Job) { j.Lease = t.Jobs.Now().Add(lease) })
-		if errors.Is(err, errClaimed) {
-			return err
-		}
-		// Other errors may pass before the lease does. If not, the next change is refused.
-		if err == nil && j.Status != had {
+	// wanted must not end before the work's context, or a slice that was cut short would be counted.
+	t.wanted, t.unwant = context.WithCancel(context.WithoutCancel(ctx))
+	defer t.unwant()
+	renew := func(ctx context.Context) error {
+		now, err := t.change(ctx, func(j *Job) { j.Lease = t.Jobs.Now().Add(lease) })
+		if err == nil && now.Status != j.Status {
 			t.unwant()
 		}
+		return err
 	}
+	return schedule.Lease{Length: lease, Every: heartbeat, Renew: renew}.Hold(ctx, func(ctx context.Context) error {
+		defer context.AfterFunc(ctx, t.unwant)()
+		return cmp.Or(t.work(ctx, j), ctx.Err())
+	})
 }

@@ -54,6 +54,9 @@ func (r *Registry) Lookup(ctx context.Context, name string) (*Bucket, error) {
 	return r.remember(r.names.Lookup(ctx, store.NameBucket, name))
 }
 
+// Of returns the bucket of an entry, or a later generation of it.
+func (r *Registry) Of(n store.Name) (*Bucket, error) { return r.remember(n, nil) }
+
 // Read answers linearizably.
 func (r *Registry) Read(ctx context.Context, name string) (*Bucket, error) {
 	return r.remember(r.names.ReadName(ctx, store.NameBucket, name))

@@ -22,6 +22,8 @@ type cell struct {
 	t   *testing.T
 	mem *memstore.Store
 	b   *bucket.Bucket
+
+	pending atomic.Bool
 }
 
 func newCell(t *testing.T) *cell {
@@ -42,10 +44,24 @@ func (c *cell) runner(cut *atomic.Bool, run func(context.Context, *bucket.Bucket
 		}
 		return nil
 	}}
-	r := Start(Config{bucket.NewRegistry(c.mem), machine.NewClient(rows), time.Now, slog.New(slog.DiscardHandler)})
-	r.Add(Job{Name: "job", Wants: func(b *bucket.Bucket) bool { return b.Has(bucket.FieldLifecycle) }, Run: run, AtOnce: 1})
+	r := Start(Config{c.mem, bucket.NewRegistry(c.mem), machine.NewClient(rows), time.Now, slog.New(slog.DiscardHandler)})
+	r.Add(Job{
+		Name: "job", Wants: func(b *bucket.Bucket) bool { return b.Has(bucket.FieldLifecycle) }, AtOnce: 1,
+		Watches: store.AllCols, Pending: func(context.Context, store.NS, store.Time) (bool, error) { return c.pending.Load(), nil },
+		Run: func(ctx context.Context, b *bucket.Bucket, turn *Turn) (time.Duration, error) {
+			c.pending.Store(false)
+			return run(ctx, b, turn)
+		},
+	})
 	c.t.Cleanup(r.Close)
 	return r
+}
+
+// nudge writes a row that stands for new work.
+func (c *cell) nudge() {
+	c.pending.Store(true)
+	_, err := machine.NewClient(c.mem).Move(c.t.Context(), c.b.NS(), &machine.Move{Job: "other", Step: machine.Wake})
+	require.NoError(c.t, err)
 }
 
 func (c *cell) set(doc string) {
@@ -60,9 +76,8 @@ func TestAJobRunsOnceWhenItIsDueHoweverManyCouldRunIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCell(t)
 		var runs atomic.Int32
-		var r *Runner
 		for range 3 {
-			r = c.runner(nil, func(context.Context, *bucket.Bucket, *Turn) (time.Duration, error) {
+			c.runner(nil, func(context.Context, *bucket.Bucket, *Turn) (time.Duration, error) {
 				runs.Add(1)
 				time.Sleep(2 * lease)
 				return time.Hour - 2*lease, nil
@@ -70,10 +85,10 @@ func TestAJobRunsOnceWhenItIsDueHoweverManyCouldRunIt(t *testing.T) {
 		}
 		time.Sleep(3*time.Hour + 30*time.Minute)
 		require.EqualValues(t, 4, runs.Load())
-		r.Nudge(c.b, "job")
+		c.nudge()
 		synctest.Wait()
 		require.EqualValues(t, 5, runs.Load())
-		require.NoError(t, r.Wake(t.Context(), c.b, "job"))
+		c.nudge()
 		time.Sleep(2*lease + time.Second)
 		require.EqualValues(t, 6, runs.Load())
 	})
@@ -91,7 +106,7 @@ func TestAnotherGoesOnFromTheStateOfOneThatIsCutOff(t *testing.T) {
 			<-ctx.Done()
 			return 0, err
 		})
-		time.Sleep(2 * time.Second)
+		time.Sleep(time.Second)
 		found := make(chan string, 1)
 		c.runner(nil, func(_ context.Context, _ *bucket.Bucket, turn *Turn) (time.Duration, error) {
 			found <- string(turn.State())
@@ -109,7 +124,7 @@ func TestAChangeOfTheBucketEndsARunAndStartsAnother(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCell(t)
 		var by atomic.Value
-		r := c.runner(nil, func(ctx context.Context, b *bucket.Bucket, _ *Turn) (time.Duration, error) {
+		c.runner(nil, func(ctx context.Context, b *bucket.Bucket, _ *Turn) (time.Duration, error) {
 			by.Store(string(b.Doc(bucket.FieldLifecycle)))
 			<-ctx.Done()
 			by.Store("")
@@ -121,7 +136,9 @@ func TestAChangeOfTheBucketEndsARunAndStartsAnother(t *testing.T) {
 			synctest.Wait()
 			require.Equal(t, doc, by.Load())
 		}
-		require.Empty(t, r.tasks)
+		list, err := c.mem.ListJobs(t.Context())
+		require.NoError(t, err)
+		require.Empty(t, list.Jobs)
 	})
 }
 
@@ -129,12 +146,12 @@ func TestNudgesDoNotHurryAJobThatFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCell(t)
 		var runs atomic.Int32
-		r := c.runner(nil, func(context.Context, *bucket.Bucket, *Turn) (time.Duration, error) {
+		c.runner(nil, func(context.Context, *bucket.Bucket, *Turn) (time.Duration, error) {
 			runs.Add(1)
 			return 0, errors.New("no")
 		})
 		for range 200 {
-			r.Nudge(c.b, "job")
+			c.nudge()
 			time.Sleep(100 * time.Millisecond)
 		}
 		require.EqualValues(t, 5, runs.Load()) // after 0, 1, 3, 7 and 15 s
@@ -151,8 +168,9 @@ func TestANudgeWaitsForTheTurnOfAnother(t *testing.T) {
 			return time.Hour, nil
 		}
 		c.runner(nil, run)
-		time.Sleep(2 * time.Second)
-		c.runner(nil, run).Nudge(c.b, "job")
+		time.Sleep(time.Second)
+		c.runner(nil, run)
+		c.nudge()
 		time.Sleep(3 * time.Second)
 		require.EqualValues(t, 1, runs.Load())
 		time.Sleep(3 * time.Second)

@@ -5,14 +5,16 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/schedule"
 	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/store"
 )
 
 // Turn is the right to run a job for a bucket. Its methods may be called concurrently.
 type Turn struct {
-	t  *task
-	ns store.NS
+	r   *Runner
+	run *schedule.Run
+	job string
 
 	mu    sync.Mutex
 	state []byte
@@ -37,21 +39,24 @@ func (t *Turn) Save(ctx context.Context, state []byte) error {
 func (t *Turn) Now() time.Time {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.t.r.Now().Add(t.ahead).UTC()
+	return t.r.Now().Add(t.ahead).UTC()
 }
 
-// Nudged tells of [Runner.Nudge] while the job runs.
-func (t *Turn) Nudged() <-chan struct{} { return t.t.nudged }
+// Nudged receives when a watched column changes while the job runs.
+func (t *Turn) Nudged() <-chan struct{} { return t.run.Woken }
+
+// IsIdle is [schedule.Run.IsIdle].
+func (t *Turn) IsIdle() bool { return t.run.IsIdle() }
 
 func (t *Turn) move(ctx context.Context, m *machine.Move) error {
-	r := t.t.r
-	m.Job, m.Holder = t.t.Name, r.id
-	row, err := r.Rows.Move(ctx, t.ns, m)
+	r := t.r
+	m.Job, m.Holder = t.job, r.id
+	row, err := r.Rows.Move(ctx, t.run.Resource.NS(), m)
 	if err != nil || m.Step == machine.Release {
 		return err
 	}
 	if row.Holder != r.id {
-		return &store.Error{Op: m.Job, Kind: store.KindConflict, Resource: t.t.name, Hint: "another node has taken over the job"}
+		return &store.Error{Op: m.Job, Kind: store.KindConflict, Resource: t.run.Resource.Name, Hint: "another node has taken over the job"}
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()

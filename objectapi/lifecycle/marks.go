@@ -44,7 +44,7 @@ func (w *Worker) mark(ctx context.Context, b *bucket.Bucket, change func(*marks)
 	if change(&want); err != nil || want == had {
 		return b, err
 	}
-	b, err = w.Buckets.Update(ctx, b, func(now *bucket.Bucket, docs *bucket.Docs) error {
+	return w.Buckets.Update(ctx, b, func(now *bucket.Bucket, docs *bucket.Docs) error {
 		m, err := marksOf(now)
 		if err != nil {
 			return err
@@ -53,10 +53,6 @@ func (w *Worker) mark(ctx context.Context, b *bucket.Bucket, change func(*marks)
 		docs[marksSetting.Field], err = binary.Append([]byte{marksFormat}, binary.BigEndian, m)
 		return err
 	})
-	if err == nil {
-		w.Jobs.Notice(b)
-	}
-	return b, err
 }
 
 // ExpectTiered is to be called before an object in INTELLIGENT_TIERING is written to a bucket.

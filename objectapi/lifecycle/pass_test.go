@@ -28,6 +28,7 @@ type cell struct {
 	rows *machine.Client
 	b    *bucket.Bucket
 
+	expiring atomic.Bool
 	expiries atomic.Int32          // commands that were sent
 	before   func(nth int32) error // is asked before each of them
 	move     func(key string) error
@@ -64,6 +65,27 @@ func (c *cell) enableVersions() {
 	c.set(bucket.FieldVersioning, el(bucket.VersioningRoot, el("Status", "Enabled")))
 }
 
+// lagging reports a change of the bucket a second late if it comes during an expiry, as a node's copy
+// of the registry may.
+type lagging struct {
+	store.Jobs
+	store.Worker
+	c *cell
+}
+
+func (l lagging) AddWorker(job store.JobSpec, w store.Worker) func() {
+	l.Worker = w
+	return l.Jobs.AddWorker(job, l)
+}
+
+func (l lagging) Assign(n store.Name) {
+	if l.c.expiring.Load() {
+		time.AfterFunc(time.Second, func() { l.Worker.Assign(n) })
+		return
+	}
+	l.Worker.Assign(n)
+}
+
 // start starts a gateway's worker.
 func (c *cell) start() *Worker {
 	rows := machine.NewClient(&memstore.Faulty{Store: c.mem, BeforeDo: func(_ context.Context, _, cmd []byte) error {
@@ -71,13 +93,15 @@ func (c *cell) start() *Worker {
 			return nil
 		}
 		if nth := c.expiries.Add(1); c.before != nil {
+			c.expiring.Store(true)
+			defer c.expiring.Store(false)
 			return c.before(nth)
 		}
 		return nil
 	}})
 	buckets, log := bucket.NewRegistry(c.mem), slog.New(slog.DiscardHandler)
 	w := Start(Options{
-		Buckets: buckets, Jobs: jobs.Start(jobs.Config{Buckets: buckets, Rows: rows, Now: time.Now, Logger: log}),
+		Buckets: buckets, Jobs: jobs.Start(jobs.Config{Jobs: lagging{Jobs: c.mem, c: c}, Buckets: buckets, Rows: rows, Now: time.Now, Logger: log}),
 		Rows: func(*bucket.Bucket, machine.Cause) (*machine.Client, error) { return rows, nil },
 		Move: func(_ context.Context, _ *bucket.Bucket, key string, _ machine.VersionID, _ machine.Transition) error {
 			return c.move(key)

@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// remindersEvery is how often reminders are read though none is known to be due: a gateway
-	// may have died between a restore and waking the job.
+	// remindersEvery is how often reminders are read while there are any. After a rollback to
+	// release 0.2.0, only this due time finds a new one.
 	remindersEvery = time.Hour
 	// remindersAtOnce is how many are seen to at a time.
 	remindersAtOnce = 32
@@ -59,7 +59,6 @@ func (w *Worker) Restore(ctx context.Context, b *bucket.Bucket, cause machine.Ca
 	if !open {
 		w.restores.WithLabelValues("begun").Inc()
 	}
-	_ = w.Jobs.Wake(ctx, b, restoreJob) // the restore stands; see remindersEvery
 	return open, nil
 }
 
@@ -69,7 +68,7 @@ func (w *Worker) runRestores(ctx context.Context, b *bucket.Bucket, turn *jobs.T
 	if err != nil {
 		return 0, err
 	}
-	next := store.TimeOf(turn.Now().Add(remindersEvery))
+	var next store.Time
 	var after machine.Reminder
 	var reading time.Duration
 	var failed error // does not hold up the pages behind it
@@ -83,12 +82,15 @@ func (w *Worker) runRestores(ctx context.Context, b *bucket.Bucket, turn *jobs.T
 		failed = cmp.Or(failed, w.remind(ctx, rows, b.NS(), page, store.TimeOf(turn.Now())))
 		for _, after = range page {
 			if after.Due != 0 {
-				next = min(next, after.Due)
+				next = min(cmp.Or(next, after.Due), after.Due)
 			}
 		}
 	}
 	retry.Sleep(ctx, restShare*reading)
-	return next.Std().Sub(turn.Now()), failed
+	if next == 0 {
+		return jobs.Idle, failed
+	}
+	return min(next.Std().Sub(turn.Now()), remindersEvery), failed
 }
 
 // remind sees to the reminders that are due at now, and notes in each when it is due again.

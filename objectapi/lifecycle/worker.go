@@ -56,7 +56,7 @@ func Start(o Options) *Worker {
 	w := &Worker{Options: o, noting: map[read]bool{}}
 	w.life, w.stop = context.WithCancel(context.Background())
 	o.Jobs.Add(jobs.Job{Name: passJob, Wants: wantsPasses, Run: w.runPass, AtOnce: passesAtOnce})
-	o.Jobs.Add(jobs.Job{Name: restoreJob, Wants: wantsRestores, Run: w.runRestores})
+	o.Jobs.Add(jobs.Job{Name: restoreJob, Wants: wantsRestores, Run: w.runRestores, Watches: machine.RestoreCols, Pending: o.Jobs.Rows.HasReminders})
 	return w
 }
 

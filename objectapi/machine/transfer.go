@@ -181,13 +181,7 @@ func (c *Client) sweepTickets(ctx context.Context, ns store.NS) error {
 	for s, more := (scan{max: MaxPage}), true; more; {
 		var tickets []listed[transfer]
 		var err error
-		tickets, more, err = listRanges(ctx, c, ns, askTickets, s, func(d *decoder) (string, transfer) {
-			x := transfer{to: d.bytes()}
-			copy(x.id[:], d.take(len(x.id)))
-			t, err := decodeTicket(d.bytes())
-			x.from, d.bad = t.from, d.bad || err != nil
-			return string(x.to), x
-		})
+		tickets, more, err = listRanges(ctx, c, ns, askTickets, s, decodeListedTicket)
 		for i := 0; i < len(tickets) && err == nil; i++ {
 			x := &tickets[i].row
 			s.after, s.afterRow = x.to, x.id[:]
@@ -234,4 +228,12 @@ func (s settled) Ask(ctx context.Context, ns store.NS, key, query []byte) ([]byt
 			return reply, err
 		}
 	}
+}
+
+func decodeListedTicket(d *decoder) (string, transfer) {
+	x := transfer{to: d.bytes()}
+	copy(x.id[:], d.take(len(x.id)))
+	t, err := decodeTicket(d.bytes())
+	x.from, d.bad = t.from, d.bad || err != nil
+	return string(x.to), x
 }

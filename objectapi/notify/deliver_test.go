@@ -77,12 +77,12 @@ func TestAGatewayThatDiesLosesNothing(t *testing.T) {
 	put := keys(40, 14, "a", "z")
 	for steps, died := int64(0), true; died; steps++ {
 		inCell(t, func(c *cell) {
-			c.gateway()
-			pass(2 * time.Second) // it has found nothing to do, and hears of nothing
 			doomed := c.gateway()
+			pass(2 * time.Second) // it has found nothing to do
 			doomed.steps.Store(steps)
 			doomed.put(put...)
 			died = doomed.steps.Swap(-1) < 0
+			c.gateway()
 			pass(2 * time.Minute)
 			requireInOrder(c.t, c.a, "a", put)
 			requireInOrder(c.t, c.z, "z", put)

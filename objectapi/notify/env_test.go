@@ -143,7 +143,7 @@ func (c *cell) gateway() *gateway {
 	rows := machine.NewClient(&memstore.Faulty{Store: c.mem, BeforeDo: func(context.Context, []byte, []byte) error { return g.step() }})
 	buckets, log := bucket.NewRegistry(c.mem), slog.New(slog.NewTextHandler(&c.log, nil))
 	g.Notifier = &Notifier{buckets, rows, c.targets, g.connect, "us-east-1", c.maxOwed, c.metrics, log}
-	g.Runner = jobs.Start(jobs.Config{Buckets: buckets, Rows: rows, Now: time.Now, Logger: log})
+	g.Runner = jobs.Start(jobs.Config{Jobs: c.mem, Buckets: buckets, Rows: rows, Now: time.Now, Logger: log})
 	g.Add(g.Job())
 	c.t.Cleanup(g.Close)
 	return g
@@ -159,7 +159,6 @@ func (g *gateway) step() error {
 // put makes objects as a gateway does.
 func (g *gateway) put(keys ...string) {
 	g.c.put(keys...)
-	g.Nudge(g.c.b, JobName)
 	synctest.Wait()
 }
 

@@ -15,7 +15,7 @@ import (
 	"github.com/cairn-storage/cairn/objectapi/targets"
 )
 
-// JobName is the name of the job that delivers. Who may have raised an event nudges it.
+// JobName is the name of the job that delivers.
 const JobName = "events"
 
 const (
@@ -43,7 +43,10 @@ type Notifier struct {
 
 // Job returns the job that delivers.
 func (n *Notifier) Job() jobs.Job {
-	return jobs.Job{Name: JobName, Wants: func(b *bucket.Bucket) bool { return b.Has(bucket.FieldNotified) }, Run: n.run}
+	return jobs.Job{
+		Name: JobName, Wants: func(b *bucket.Bucket) bool { return b.Has(bucket.FieldNotified) }, Run: n.run,
+		Watches: machine.EventCols, Pending: n.Rows.HasEvents,
+	}
 }
 
 // Set gives a bucket's documents a configuration; an empty one removes it.

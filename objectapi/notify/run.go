@@ -16,14 +16,10 @@ import (
 )
 
 const (
-	// linger is how long a run and its connections stay after the last event. Other gateways
-	// cannot nudge it, so it looks for their events every busyPoll meanwhile, and every idlePoll
-	// if it stays longer because a target is behind.
-	linger   = 10 * time.Second
-	busyPoll = 100 * time.Millisecond
+	// linger is how long a run and its connections stay after the last event.
+	linger = 10 * time.Second
+	// idlePoll is how often it updates the metrics of its feeds meanwhile, and while a target is behind.
 	idlePoll = time.Second
-	// recheck is when the job is due without a nudge, which a gateway that dies does not give.
-	recheck = 30 * time.Second
 )
 
 // errChanged ends a run whose bucket is not the newest.
@@ -60,7 +56,7 @@ func (n *Notifier) run(ctx context.Context, b *bucket.Bucket, turn *jobs.Turn) (
 	if errors.Is(err, errChanged) {
 		return 0, nil
 	}
-	return recheck, err
+	return jobs.Idle, err
 }
 
 // deliver works until nothing is owed and nothing new has come for a while.
@@ -79,18 +75,14 @@ func (r *run) deliver(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		pause := busyPoll
-		switch {
-		case sorted:
+		if sorted {
 			last = time.Now()
 			continue
-		case time.Since(last) < linger:
-		case owed:
-			pause = idlePoll
-		default:
+		}
+		if !owed && time.Since(last) >= linger {
 			return nil
 		}
-		if retry.SleepOrWake(ctx, pause, r.turn.Nudged()) != nil {
+		if retry.SleepOrWake(ctx, idlePoll, r.turn.Nudged()) != nil {
 			return ctx.Err()
 		}
 	}

@@ -20,7 +20,9 @@ import (
 const JobName = "replication"
 
 const (
-	// lookEvery is how soon a change is seen that another gateway has made.
+	// linger is how long a run and its connections stay after the last work.
+	linger = 10 * time.Second
+	// lookEvery is how often a run looks for retries that are due.
 	lookEvery = time.Second
 	// saveEvery is how often the state is saved while there is much to do.
 	saveEvery = time.Second
@@ -66,7 +68,7 @@ type run struct {
 	drained          bool // the survey of this round has found nothing
 }
 
-// Run implements [jobs.Job.Run]. It returns when the bucket changes.
+// Run implements [jobs.Job.Run]. It returns when the bucket changes or all is replicated.
 func (j *Job) Run(ctx context.Context, b *bucket.Bucket, t *jobs.Turn) (time.Duration, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -81,6 +83,7 @@ func (j *Job) Run(ctx context.Context, b *bucket.Bucket, t *jobs.Turn) (time.Dur
 			l.way.close()
 		}
 	}()
+	var lastWork time.Time
 	for {
 		worked, err := r.round(ctx)
 		switch {
@@ -89,8 +92,11 @@ func (j *Job) Run(ctx context.Context, b *bucket.Bucket, t *jobs.Turn) (time.Dur
 		case err != nil || ctx.Err() != nil:
 			return 0, err
 		case worked:
+			lastWork = time.Now()
 		case r.config == nil && r.drained:
 			return lookEvery, r.windUp(ctx)
+		case r.drained && time.Since(lastWork) >= linger:
+			return jobs.Idle, r.finish(ctx)
 		default:
 			r.wait(ctx)
 		}
@@ -132,6 +138,13 @@ func (r *run) round(ctx context.Context) (worked bool, err error) {
 	return worked, r.publish(ctx)
 }
 
+// finish saves the final counts of a run that has nothing left to send.
+func (r *run) finish(ctx context.Context) error {
+	r.senders.Wait()
+	r.save = time.Time{}
+	return r.publish(ctx)
+}
+
 func (r *run) wait(ctx context.Context) {
 	select {
 	case <-ctx.Done():
@@ -164,7 +177,7 @@ func (r *run) publish(ctx context.Context) error {
 		lanes[idOf(arn)] = r.lane(idOf(arn)).snapshot()
 	}
 	r.state.Lanes = lanes
-	r.Metrics.show(r.bucket, r.config, r.state.status(r.bucket.Name, r.config, r.Now()))
+	r.Metrics.show(r.bucket, r.config, r.state.status(r.bucket.Name, r.config, r.Now()), r.Turn.IsIdle)
 	if time.Now().Before(r.save) {
 		return nil
 	}

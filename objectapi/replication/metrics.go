@@ -31,6 +31,7 @@ type Metrics struct {
 type shown struct {
 	*Status
 	until time.Time
+	idle  func() bool // the job is still this gateway's, and has had no work since
 }
 
 // NewMetrics returns metrics that are not registered yet.
@@ -58,10 +59,10 @@ func (m *Metrics) count(bucket, arn string, size int64, failed bool) {
 	m.bytes.WithLabelValues(bucket, arn).Add(float64(size))
 }
 
-func (m *Metrics) show(b *bucket.Bucket, c *Config, s *Status) {
+func (m *Metrics) show(b *bucket.Bucket, c *Config, s *Status, idle func() bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.lags[s.Bucket] = shown{s, time.Now().Add(shownFor)}
+	m.lags[s.Bucket] = shown{s, time.Now().Add(shownFor), idle}
 	r := m.recentLocked(b.Name)
 	r.bucket, r.config, r.status = b, c, s
 }
@@ -82,7 +83,7 @@ func (m *Metrics) Collect(ch chan<- prometheus.Metric) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for bucket, s := range m.lags {
-		if time.Now().After(s.until) {
+		if time.Now().After(s.until) && !s.idle() {
 			delete(m.lags, bucket)
 			continue
 		}

@@ -35,7 +35,9 @@ func (m *Metrics) Take() (all []Report) {
 		if r.status == nil { // a failure came before the first status
 			continue
 		}
-		delete(m.recent, name)
+		if s, ok := m.lags[name]; !ok || !s.idle() {
+			delete(m.recent, name)
+		}
 		for _, d := range r.status.Destinations {
 			to, _ := ParseARN(d.ARN) // it was checked with the configuration
 			for _, rule := range r.config.Rules {
@@ -44,6 +46,7 @@ func (m *Metrics) Take() (all []Report) {
 				}
 			}
 		}
+		clear(r.failed)
 	}
 	return all
 }

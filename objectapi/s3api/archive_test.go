@@ -22,9 +22,10 @@ func restoreRequest(days, tier string) string {
 // restoresAt moves the clock, of which the job would not hear for a minute.
 func (e *agingEnv) restoresAt(when string) {
 	e.at(when)
-	b, err := e.gateway.buckets.Read(e.t.Context(), "aging")
+	b, err := e.mem.ReadName(e.t.Context(), store.NameBucket, "aging")
 	require.NoError(e.t, err)
-	require.NoError(e.t, e.gateway.jobs.Wake(e.t.Context(), b, "restores"))
+	_, err = e.mem.UpdateName(e.t.Context(), b) // a change of the bucket makes its jobs due
+	require.NoError(e.t, err)
 }
 
 func (e *agingEnv) listed(query string) string {

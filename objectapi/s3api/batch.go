@@ -25,7 +25,6 @@ func (q *request) createJob() error {
 	if err != nil {
 		return err
 	}
-	q.g.batch.Nudge()
 	w := s3xml.NewWriterIn(controlNamespace, "CreateJobResult")
 	w.Text("JobId", id)
 	return q.replyXML(w)
@@ -89,7 +88,6 @@ func (q *request) updateJobStatus() error {
 	if err != nil {
 		return err
 	}
-	q.g.batch.Nudge()
 	w := s3xml.NewWriterIn(controlNamespace, "UpdateJobStatusResult")
 	w.Text("JobId", j.ID)
 	w.Text("Status", string(j.Status))

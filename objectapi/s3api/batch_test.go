@@ -15,7 +15,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/internal/schedule"
 	"github.com/cairn-storage/cairn/objectapi/batch"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // batchPeer is a peer with the buckets "src" and "jobs", whose jobs move only when a test says so.
@@ -25,11 +27,20 @@ type batchPeer struct {
 }
 
 func newBatchPeer(t *testing.T) *batchPeer {
-	s := &batchPeer{peer: newPeer(t)}
-	s.gateway.stop()
+	s := &batchPeer{peer: newPeer(t, func(c *Config) { c.Store = manualBatch{c.Store} })}
 	s.versioned("src")
 	s.bucket("jobs")
 	return s
+}
+
+// manualBatch assigns no batch job, so that the test runs them.
+type manualBatch struct{ store.Store }
+
+func (s manualBatch) AddWorker(job store.JobSpec, w store.Worker) func() {
+	if job.Of == store.NameBatchJob {
+		return func() {}
+	}
+	return s.Store.AddWorker(job, w)
 }
 
 const (
@@ -72,7 +83,17 @@ func (s *batchPeer) create(operation string, more ...string) (id string) {
 	return element(doc, "JobId")
 }
 
-func (s *batchPeer) work() { require.NoError(s.t, s.gateway.batch.Work(s.t.Context())) }
+func (s *batchPeer) work() { require.NoError(s.t, s.workUntil(s.t.Context())) }
+
+// workUntil runs jobs until none can go on, or one fails.
+func (s *batchPeer) workUntil(ctx context.Context) error {
+	for {
+		next, err := schedule.RunAll(ctx, s.mem, s.gateway.batch.ControlJob(), s.gateway.batch.TaskJob())
+		if err != nil || next != schedule.Again {
+			return err
+		}
+	}
+}
 
 // state returns a job's status, its tasks, how many have succeeded and failed, and why it has.
 func (s *batchPeer) state(id string) string {
@@ -235,7 +256,8 @@ func TestJobsAreConfirmedCancelledListedAndExpired(t *testing.T) {
 
 	expire := func(days time.Duration) {
 		jobs := batch.Jobs{Names: s.mem, Now: func() time.Time { return s.now().Add(days * 24 * time.Hour) }}
-		require.NoError(t, jobs.Expire(t.Context()))
+		_, err := schedule.RunAll(t.Context(), s.mem, batch.NewWorker(jobs, nil, nil).ControlJob())
+		require.NoError(t, err)
 	}
 	expire(31)
 	require.Equal(t, "Complete 1 1 0, Failed 1 0 0 JobNotConfirmed", s.state(first)+", "+s.state(forgotten))
@@ -301,7 +323,7 @@ func TestJobIsResumedFromItsCursor(t *testing.T) {
 					return nil
 				}
 			})
-			require.ErrorIs(t, s.gateway.batch.Work(ctx), context.Canceled)
+			require.ErrorIs(t, s.workUntil(ctx), context.Canceled)
 			s.work()
 			require.Equal(t, "Active 1300 1000 0", s.state(id), "it is the dead one's until the lease is over")
 

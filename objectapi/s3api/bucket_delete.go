@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/schedule"
 	"github.com/cairn-storage/cairn/objectapi/s3err"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -14,9 +15,8 @@ const (
 	// deleteTimeout bounds the deletion of a bucket, which goes on when its
 	// client has gone.
 	deleteTimeout = 5 * time.Minute
-	// resumeEvery is how often deletions that hang are looked for. One that
-	// looks the same twice is older than any that still runs.
-	resumeEvery = deleteTimeout + time.Minute
+	// resumeAfter is when a deletion is older than any that still runs.
+	resumeAfter = deleteTimeout + time.Minute
 )
 
 // deleteBucket answers DeleteBucket.
@@ -72,53 +72,27 @@ func bucketGone(err error) error {
 	return err
 }
 
-// runResumes finishes the deletions that processes left when they died, until
-// ctx ends.
-func (g *Gateway) runResumes(ctx context.Context) {
-	defer g.running.Done()
-	ticker := time.NewTicker(resumeEvery)
-	defer ticker.Stop()
-	var seen map[string]uint64
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-		}
-		var err error
-		if seen, err = g.resumeDeletes(ctx, seen); err != nil && ctx.Err() == nil {
-			g.observer.log.Warn("completing bucket deletions failed and will be retried", "cause", err)
-		}
+// deletionJob finishes, or takes back, the deletions that processes left when they died.
+func (g *Gateway) deletionJob() schedule.Job {
+	return schedule.Job{
+		JobSpec: store.JobSpec{Name: "bucket-deletion", Of: store.NameBucket},
+		Wants:   func(n store.Name) bool { return n.State == store.NameDeleting },
+		AtOnce:  1,
+		Run:     g.resumeDelete,
 	}
 }
 
-// resumeDeletes finishes, or takes back, the deletion of every bucket that was
-// in it at the last look, with the same generation. It returns what it saw for
-// the next look, and the first error, behind which it goes on.
-func (g *Gateway) resumeDeletes(ctx context.Context, seen map[string]uint64) (now map[string]uint64, first error) {
-	now = map[string]uint64{}
-	after := ""
-	for {
-		page, err := g.store.ListNames(ctx, store.NameBucket, "", after, namesPage)
-		if err != nil {
-			return seen, err
-		}
-		for _, entry := range page {
-			after = entry.Name
-			if entry.State != store.NameDeleting {
-				continue
-			}
-			now[entry.Name] = entry.Gen
-			if seen[entry.Name] != entry.Gen {
-				continue
-			}
-			err := g.removeBucket(ctx, entry)
-			if err != nil && toS3(err).Code != s3err.BucketNotEmpty && first == nil {
-				first = err
-			}
-		}
-		if len(page) < namesPage {
-			return now, first
-		}
+// resumeDelete takes over a deletion whose entry has not changed for resumeAfter.
+func (g *Gateway) resumeDelete(ctx context.Context, run *schedule.Run) (schedule.Next, error) {
+	if run.Memo == nil {
+		run.Memo = time.Now().Add(resumeAfter)
 	}
+	if wait := time.Until(run.Memo.(time.Time)); wait > 0 {
+		return schedule.Leased(wait), nil
+	}
+	err := g.removeBucket(ctx, run.Resource)
+	if err != nil && toS3(err).Code == s3err.BucketNotEmpty {
+		err = nil
+	}
+	return schedule.Idle, err
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
@@ -13,6 +14,7 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/internal/schedule"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -68,12 +70,17 @@ func TestResumeDeletes(t *testing.T) {
 	require.Equal(t, "x", string(e.get(full, "k")), "reads go on")
 	_, err := e.alice().PutObject(t.Context(), &s3.PutObjectInput{Bucket: &full, Key: aws.String("k")})
 	code(t, "OperationAborted", err)
-	seen, err := e.gateway.resumeDeletes(t.Context(), nil)
-	require.NoError(t, err)
-	require.Len(t, seen, 2, "not taken over at first sight")
-	seen, err = e.gateway.resumeDeletes(t.Context(), seen)
-	require.NoError(t, err)
-	require.Len(t, seen, 2)
+	for _, b := range []string{full, empty} {
+		n, err := e.mem.ReadName(t.Context(), store.NameBucket, b)
+		require.NoError(t, err)
+		run := &schedule.Run{Resource: n}
+		next, err := e.gateway.resumeDelete(t.Context(), run)
+		require.NoError(t, err)
+		require.NotEqual(t, schedule.Idle, next, "not taken over at first sight")
+		run.Memo = run.Memo.(time.Time).Add(-resumeAfter)
+		_, err = e.gateway.resumeDelete(t.Context(), run)
+		require.NoError(t, err)
+	}
 	e.put(full, "k", []byte("y"))
 	_, err = e.alice().HeadBucket(t.Context(), &s3.HeadBucketInput{Bucket: &empty})
 	status(t, 404, err)

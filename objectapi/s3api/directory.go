@@ -52,9 +52,6 @@ type contents struct {
 // rowsOf returns the client for commands on a bucket's objects.
 func (g *Gateway) rowsOf(b *bucket.Bucket, cause machine.Cause) (*machine.Client, error) {
 	rules, err := b.Rules()
-	if rules.Events {
-		return g.nudging(b).Under(rules, cause), err
-	}
 	return g.objects.Under(rules, cause), err
 }
 

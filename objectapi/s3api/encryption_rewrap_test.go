@@ -47,7 +47,6 @@ func TestRotationRewrapsEveryVersionAndWritesNoData(t *testing.T) {
 
 	b, err = e.gateway.keys.Rotate(ctx, b)
 	require.NoError(t, err)
-	e.gateway.jobs.Notice(b)
 	require.Eventually(t, func() bool { _, s := e.bucketKey("b-1"); return !s.Rewrapping }, time.Minute, 5*time.Millisecond)
 
 	_, status := e.bucketKey("b-1")
@@ -98,7 +97,6 @@ func TestNoObjectIsRewrappedUnderAVersionThatCanBeLost(t *testing.T) {
 	before, _ := e.bucketKey("b-1")
 	b, err := keys.Rotate(ctx, before)
 	require.NoError(t, err)
-	e.gateway.jobs.Notice(b)
 	require.Eventually(t, func() bool { return waits.Load() > 0 }, time.Minute, 5*time.Millisecond)
 	e.put("b-1", "new", []byte("new"))
 
@@ -116,7 +114,6 @@ func TestNoObjectIsRewrappedUnderAVersionThatCanBeLost(t *testing.T) {
 	b, err = keys.Rotate(ctx, b)
 	require.NoError(t, err)
 	replicated.Store(true)
-	e.gateway.jobs.Notice(b)
 	require.Eventually(t, func() bool { _, s := e.bucketKey("b-1"); return !s.Rewrapping }, time.Minute, 5*time.Millisecond)
 	_, status := e.bucketKey("b-1")
 	require.False(t, status.Behind(e.located("b-1", "old").Encryption))

@@ -130,16 +130,15 @@ func New(cfg Config) (*Gateway, error) {
 	}
 	g.quotas = quota.New((&usage.Accounts{Buckets: buckets, Objects: g.objects}).Counted)
 	g.accessLog = accesslog.Start(accesslog.Options{Transport: g.Transport, Region: cfg.Region, Now: cfg.Now, Logger: cfg.Logger, Lines: observer.logLines})
-	g.jobs = jobs.Start(jobs.Config{Buckets: g.buckets, Rows: g.objects, Now: cfg.Now, Logger: cfg.Logger})
+	g.jobs = jobs.Start(jobs.Config{Jobs: cfg.Store, Buckets: g.buckets, Rows: g.objects, Now: cfg.Now, Logger: cfg.Logger})
 	g.startEvents(&cfg)
 	g.startInventories()
 	g.jobs.Add(g.rewrapJob())
 	g.startLifecycle(&cfg)
-	g.running.Add(2)
+	g.jobs.Scheduler.Add(g.sweepJob(), g.deletionJob())
+	g.startCopiers(&cfg)
+	g.running.Add(1)
 	go g.runDrains(ctx)
-	go g.runResumes(ctx)
-	g.running.Go(func() { g.runSweeps(ctx) })
-	g.startCopiers(ctx, &cfg)
 	return g, nil
 }
 

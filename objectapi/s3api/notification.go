@@ -1,14 +1,11 @@
 package s3api
 
 import (
-	"context"
 	"net/http"
 	"strings"
 
 	"github.com/cairn-storage/cairn/objectapi/bucket"
-	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/objectapi/notify"
-	"github.com/cairn-storage/cairn/store"
 )
 
 var notificationSetting = setting[notify.Config]{Setting: notify.Setting, root: notify.Root}
@@ -44,21 +41,4 @@ func (g *Gateway) startEvents(cfg *Config) {
 		MaxOwed: notify.MaxOwed, Metrics: g.observer.events, Logger: cfg.Logger,
 	}
 	g.jobs.Add(g.notifier.Job())
-}
-
-// nudging returns a client for a bucket with notifications, whose commands start their delivery.
-func (g *Gateway) nudging(b *bucket.Bucket) *machine.Client {
-	return machine.NewClient(nudgingRows{present{g.store}, g, b})
-}
-
-type nudgingRows struct {
-	store.Rows
-	g *Gateway
-	b *bucket.Bucket
-}
-
-// Do implements [store.Rows]. A command that ends in an error may have had its effect.
-func (r nudgingRows) Do(ctx context.Context, ns store.NS, key, cmd []byte, placed ...store.Placed) ([]byte, error) {
-	defer r.g.jobs.Nudge(r.b, notify.JobName)
-	return r.Rows.Do(ctx, ns, key, cmd, placed...)
 }

@@ -93,13 +93,6 @@ func (q *request) markPending(m *machine.Meta) error {
 	return err
 }
 
-// nudgeReplication has the job look at once, if it runs here, at what a request has changed.
-func (q *request) nudgeReplication() {
-	if q.b != nil && q.op.scope == scopeWrite && q.b.Has(bucket.FieldReplication) {
-		q.g.jobs.Nudge(q.b, replication.JobName)
-	}
-}
-
 // initiateReplication queues a version for all its destinations again. It is Cairn's own, and
 // what a batch job's S3ReplicateObject does.
 func (q *request) initiateReplication() error {
@@ -140,6 +133,5 @@ func (g *Gateway) RetryReplication(ctx context.Context, name, after string) (*re
 	if err != nil {
 		return nil, err
 	}
-	defer g.jobs.Nudge(b, replication.JobName)
 	return replication.RetryFailed(ctx, rows, b, after, store.TimeOf(g.now()))
 }

@@ -39,17 +39,14 @@ func (m *mortal) step() error {
 
 func (m *mortal) dead() bool { return m.left.Load() < 0 }
 
-// start has it run the jobs of a bucket. Each of its commands is a step.
-func (m *mortal) start(s *peer, bucket string) {
+// start has it run the jobs. Each of its commands is a step.
+func (m *mortal) start(s *peer) {
 	cfg := s.cfg
 	cfg.Registerer = nil
 	cfg.Store = &memstore.Faulty{Store: s.mem, BeforeDo: func(context.Context, []byte, []byte) error { return m.step() }}
 	var err error
 	m.Gateway, err = New(cfg)
 	require.NoError(s.t, err)
-	b, err := m.buckets.Read(s.t.Context(), bucket)
-	require.NoError(s.t, err)
-	m.jobs.Notice(b)
 }
 
 // The shipper dies before each of its commands, and before and after each request that it sends.
@@ -103,7 +100,7 @@ func shipDying(t *testing.T, steps int64, plain bool) (died bool) {
 		running.Lock() // what the dead one had sent has arrived
 		shipper.Store(m)
 		running.Unlock()
-		m.start(s, "src")
+		m.start(s)
 		s.until("the end", func() bool {
 			changes, shipments := s.queues("src")
 			return m.dead() || changes == 0 && shipments == 0 && s.statusOf(old) == "COMPLETED"

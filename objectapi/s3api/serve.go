@@ -107,7 +107,6 @@ func (q *request) run() error {
 	if err := q.op.run(q); err != nil {
 		return q.fail(err)
 	}
-	q.nudgeReplication()
 	return nil
 }
 

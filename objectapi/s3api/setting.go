@@ -93,7 +93,6 @@ func (q *request) changeBucket(status int, change func(now *bucket.Bucket, docs 
 		return err
 	}
 	q.b = b
-	q.g.jobs.Notice(b)
 	if err := q.g.spreadRules(q.ctx(), b); err != nil {
 		return err
 	}

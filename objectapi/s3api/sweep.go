@@ -1,39 +1,37 @@
 package s3api
 
 import (
-	"cmp"
 	"context"
-	"math/rand/v2"
 	"time"
 
-	"github.com/cairn-storage/cairn/internal/retry"
-	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/internal/schedule"
+	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/store"
 )
 
-// A gateway sweeps all buckets about every sweepEvery, with sweepPause between two.
-const (
-	sweepEvery = time.Hour
-	sweepPause = 100 * time.Millisecond
-)
+// sweepDelay is how long the request that has left something to sweep gets to finish it itself.
+const sweepDelay = 5 * time.Minute
 
-// runSweeps finishes what gateways left undone when they died: it frees the parts of deleted
+// sweepJob finishes what gateways left undone when they died: it frees the parts of deleted
 // objects, and ends renames.
-func (g *Gateway) runSweeps(ctx context.Context) {
-	for retry.Sleep(ctx, sweepEvery/2+rand.N(sweepEvery)) == nil {
-		if err := g.sweep(ctx); err != nil && ctx.Err() == nil {
-			g.observer.log.Warn("unfinished deletions and renames could not be completed; it will be retried", "cause", err)
-		}
+func (g *Gateway) sweepJob() schedule.Job {
+	return schedule.Job{
+		JobSpec: store.JobSpec{Name: "bucket-sweep", Of: store.NameBucket, Watches: machine.SweepCols},
+		Wants:   func(n store.Name) bool { return n.State == store.NameActive },
+		Delay:   sweepDelay,
+		AtOnce:  2,
+		Run:     g.sweep,
 	}
 }
 
-// sweep goes on behind a bucket that fails, and returns the last error.
-func (g *Gateway) sweep(ctx context.Context) (failed error) {
-	err := g.buckets.Each(ctx, "", func(b *bucket.Bucket) error {
-		if err := g.objects.Sweep(ctx, b.NS()); err != nil && !store.Is(err, store.KindNotFound) {
-			failed = err
-		}
-		return retry.Sleep(ctx, sweepPause)
-	})
-	return cmp.Or(err, failed)
+func (g *Gateway) sweep(ctx context.Context, run *schedule.Run) (schedule.Next, error) {
+	ns := run.Resource.NS()
+	if err := g.objects.Sweep(ctx, ns); err != nil {
+		return schedule.Idle, err
+	}
+	unfinished, err := g.objects.HasTransfers(ctx, ns)
+	if err != nil || !unfinished {
+		return schedule.Idle, err
+	}
+	return schedule.After(sweepDelay, "a rename to finish"), nil
 }

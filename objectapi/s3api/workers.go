@@ -11,6 +11,7 @@ import (
 	"github.com/cairn-storage/cairn/objectapi/batch"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/objectapi/jobs"
+	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/objectapi/replication"
 	"github.com/cairn-storage/cairn/objectapi/s3err"
 	"github.com/cairn-storage/cairn/store"
@@ -20,14 +21,17 @@ import (
 func (g *Gateway) ReplicationMetrics() *replication.Metrics { return g.observer.replicas }
 
 // startCopiers starts replication and batch jobs, the work that is done in an account's name.
-func (g *Gateway) startCopiers(ctx context.Context, cfg *Config) {
+func (g *Gateway) startCopiers(cfg *Config) {
 	g.replicator = &replication.Job{
 		Buckets: g.buckets, Objects: g.objects, RowsOf: g.rowsOf, Targets: cfg.Targets, Metrics: g.observer.replicas,
 		As: g.replicationClient, Permit: g.permitReplica,
 	}
-	g.jobs.Add(jobs.Job{Name: replication.JobName, Wants: replication.Wants, Run: g.replicator.Run})
-	g.batch = batch.NewWorker(batch.Jobs{Names: g.store, Now: cfg.Now}, g.batchClient, cfg.Logger, g.observer.tasks)
-	g.running.Go(func() { g.batch.Run(ctx) })
+	g.jobs.Add(jobs.Job{
+		Name: replication.JobName, Wants: replication.Wants, Run: g.replicator.Run,
+		Watches: machine.ReplicationCols, Pending: g.objects.HasUnreplicated,
+	})
+	g.batch = batch.NewWorker(batch.Jobs{Names: g.store, Now: cfg.Now}, g.batchClient, g.observer.tasks)
+	g.jobs.Scheduler.Add(g.batch.ControlJob(), g.batch.TaskJob())
 }
 
 // deputy is a service that works as a role. As a transport it assumes the role for each request.

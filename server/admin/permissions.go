@@ -139,6 +139,7 @@ var permissions = map[string]permission{
 	"POST /v1/ranges/split":            operate.ofEveryAccount(),
 	"POST /v1/ranges/merge":            operate.ofEveryAccount(),
 	"POST /v1/ranges/move":             operate.ofEveryAccount(),
+	"GET /v1/jobs":                     operate.ofEveryAccount().revealing(),
 	"GET /v1/trace":                    operate.ofEveryAccount().revealing(),
 	"GET /v1/nodes/{name}/diagnostics": operate.ofEveryAccount().revealing(),
 	"GET /debug/pprof/":                operate,

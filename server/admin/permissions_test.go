@@ -51,6 +51,6 @@ func TestReadOnlyRoutes(t *testing.T) {
 	}, posts)
 	require.ElementsMatch(t, []string{
 		"GET /v1/snapshots/{id}/chunks/{chunk}", "GET /debug/pprof/", "GET /debug/pprof/profile", "GET /debug/pprof/trace", "GET /debug/pprof/symbol",
-		"GET /v1/nodes/{name}/diagnostics", "GET /v1/trace",
+		"GET /v1/nodes/{name}/diagnostics", "GET /v1/trace", "GET /v1/jobs",
 	}, closed)
 }

@@ -28,6 +28,7 @@ func (s *Server) routes(running Services) *http.ServeMux {
 
 	statusHandler{nodes, survey}.register(m)
 	activityHandler{cfg.IAM, cfg.Inspector, running.Metrics}.register(m)
+	jobHandler{nodes}.register(m)
 	scrubHandler{nodes, survey}.register(m)
 	topologyHandler{nodes, survey, journals}.register(m)
 	diskHandler{nodes, journals, dev}.register(m)
@@ -80,6 +81,10 @@ func (h activityHandler) register(m authorizingMux) {
 	m.HandleFunc("GET /v1/history", answer(h.history))
 	m.HandleFunc("GET /v1/trace", answer(h.trace))
 	m.HandleFunc("GET /v1/nodes/{name}/diagnostics", answer(h.diagnostics))
+}
+
+func (h jobHandler) register(m authorizingMux) {
+	m.HandleFunc("GET /v1/jobs", answer(h.listJobs))
 }
 
 func (h scrubHandler) register(m authorizingMux) {

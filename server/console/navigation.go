@@ -36,7 +36,7 @@ var (
 	}
 	activityTabs  = []destination{{"Audit", "/audit", false, nil}, {"Alarms", "/alarms", false, nil}, {"Live trace", "/trace", true, nil}}
 	operationTabs = []destination{
-		{"Plan and apply", "/operations", true, nil}, {"Repair and scrub", "/operations/repair", true, nil},
+		{"Plan and apply", "/operations", true, nil}, {"Repair and scrub", "/operations/repair", true, nil}, {"Jobs", "/operations/jobs", true, nil},
 		{"Metadata", "/operations/metadata", true, nil}, {"Upgrade", "/operations/upgrade", true, nil}, {"Backups", "/operations/backups", true, nil},
 	}
 )

@@ -51,6 +51,7 @@ func Routes() []Route {
 		form("/operations/join", createJoinToken),
 		screen("/operations/repair", showRepair),
 		form("/operations/scrub", setScrubSpeed),
+		screen("/operations/jobs", showJobs),
 		screen("/operations/metadata", showMetadata),
 		form("/operations/metadata/split", splitRange),
 		form("/operations/metadata/move", moveRange),

@@ -52,7 +52,7 @@ type Monitor struct {
 func StartMonitor(cfg MonitorConfig) (*Monitor, error) {
 	s, err := monitor.New(monitor.Config{
 		Store: cfg.Store, IAM: cfg.IAM, Targets: alarmTargets{cfg.Targets}, Region: cfg.Region, Now: clustertime.Now,
-		Surveys: append([]monitor.Survey{sources.Buckets(cfg.Store), sources.Filesystems(cfg.Store, cfg.Files.Catalog)}, cfg.Surveys...),
+		Surveys: append([]monitor.Survey{sources.Buckets(cfg.Store), sources.Filesystems(cfg.Files.Catalog)}, cfg.Surveys...),
 		Logger:  cfg.Logger, Registerer: cfg.Registerer,
 	})
 	if err != nil {

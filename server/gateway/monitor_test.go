@@ -12,7 +12,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/account/iam"
-	"github.com/cairn-storage/cairn/account/monitor"
 	"github.com/cairn-storage/cairn/account/monitor/metric"
 	"github.com/cairn-storage/cairn/account/table"
 	"github.com/cairn-storage/cairn/blockapi/control"
@@ -24,6 +23,7 @@ import (
 	object "github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/objectapi/sse"
 	"github.com/cairn-storage/cairn/server/sources"
+	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
 )
 
@@ -91,12 +91,15 @@ func TestMonitorReportsWhatServicesCount(t *testing.T) {
 			sums[of.MetricName] += p.Sum
 		}
 	}
-	for _, survey := range []monitor.Survey{sources.Buckets(st), sources.Filesystems(st, files)} {
-		require.NoError(t, survey.Measure(ctx, func(owner string, p metric.Point) {
-			require.Equal(t, alice.CanonicalID, owner)
-			sums[p.MetricName] = p.Sum
-		}))
+	emit := func(owner string, p metric.Point) {
+		require.Equal(t, alice.CanonicalID, owner)
+		sums[p.MetricName] = p.Sum
 	}
+	require.NoError(t, sources.Buckets(st).Measure(ctx, emit))
+	entry, err := st.Lookup(ctx, store.NameFilesystem, fs.Name)
+	require.NoError(t, err)
+	_, err = sources.Filesystems(files).MeasureOne(ctx, entry, emit)
+	require.NoError(t, err)
 	require.Subset(t, sums, map[string]float64{
 		"PutRequests": 1, "HeadRequests": 1, "4xxErrors": 1, "5xxErrors": 0, "BucketSizeBytes": 4, "NumberOfObjects": 1,
 		"VolumeWriteOps": 1, "VolumeWriteBytes": 4096, "VolumeReadOps": 0, "DataReadIOBytes": 100, "TotalIOBytes": 120, "StorageBytes": 0,

@@ -116,7 +116,8 @@ func TestNodeDiesInABlob(t *testing.T) {
 		store.Names
 		store.NamedRows
 		store.OwnedBlobs
-	}{st, st, &dyingBlobs{st, dying}}))
+		store.Jobs
+	}{st, st, &dyingBlobs{st, dying}, st}))
 	cl := c.open(c.root, "fs", s.Load().Addr(), c.node(st).Addr())
 	payload := cl.Buffer(3 << 20)
 	for i := range payload {

@@ -24,12 +24,13 @@ import (
 func TestStore(t *testing.T) {
 	storetest.Run(t, func(t testing.TB, _ store.Machine) store.Store {
 		c, st := inMemory(t)
-		return &confined{Names: st, c: c, node: c.node(st).Addr(), clients: map[store.NS]*remote.Client{}, blobs: map[store.BlobID]*remote.Client{}}
+		return &confined{Names: st, Jobs: st, c: c, node: c.node(st).Addr(), clients: map[store.NS]*remote.Client{}, blobs: map[store.BlobID]*remote.Client{}}
 	})
 }
 
 type confined struct {
 	store.Names
+	store.Jobs
 	c    *cluster
 	node string
 

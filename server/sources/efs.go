@@ -57,20 +57,19 @@ func measureLoad(ctx context.Context, files *catalog.Catalog, f *catalog.Filesys
 }
 
 // Filesystems is the survey of what filesystems hold, and of how far their replicas lag.
-func Filesystems(names store.Names, files *catalog.Catalog) monitor.Survey {
+func Filesystems(files *catalog.Catalog) monitor.Survey {
 	return monitor.Survey{
-		Name: "filesystems", Every: 15 * time.Minute, Wanted: anyOf(names, store.NameFilesystem),
-		Measure: func(ctx context.Context, emit monitor.Emit) error {
-			all, failed := files.List(ctx, "")
-			for _, f := range all {
-				if f.Deleting {
-					continue
-				}
-				if err := measureFilesystem(ctx, files, f, efs(emit, f)); err != nil && !store.Is(err, store.KindNotFound) {
-					failed = fmt.Errorf("measure filesystem %s: %w", f.Name, err)
-				}
+		Name: "filesystems", Every: 15 * time.Minute, Of: store.NameFilesystem,
+		MeasureOne: func(ctx context.Context, n store.Name, emit monitor.Emit) (volatile bool, err error) {
+			f := catalog.Of(n)
+			s, err := f.Settings()
+			if err == nil {
+				err = measureFilesystem(ctx, files, f, efs(emit, f))
 			}
-			return failed
+			if store.Is(err, store.KindNotFound) { // it is being made or deleted
+				return true, nil
+			}
+			return err == nil && s.Replication != nil, err
 		},
 	}
 }

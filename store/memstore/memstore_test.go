@@ -137,3 +137,7 @@ func TestFaulty(t *testing.T) {
 	_, err = f.Get(ctx, p.Ref, 0, 1)
 	require.True(t, store.Is(err, store.KindCorrupt))
 }
+
+func TestJobs(t *testing.T) {
+	storetest.RunJobs(t, func(_ testing.TB, m store.Machine) store.Store { return memstore.New(m) })
+}

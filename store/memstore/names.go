@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/assign"
 )
 
 // registry is the state behind [store.Names].
@@ -15,6 +16,8 @@ type registry struct {
 	mu     sync.Mutex
 	byKind map[store.NameKind]map[string]store.Name
 	nextID map[store.NameKind]uint64
+
+	workers assign.Table
 }
 
 func (r *registry) init() {
@@ -66,7 +69,7 @@ func (r *registry) createLocked(n store.Name, now store.Time) store.Name {
 	}
 	r.nextID[n.Kind]++
 	n.ID, n.Gen, n.Created = r.nextID[n.Kind], 1, now
-	r.byKind[n.Kind][n.Name] = copyName(n)
+	r.putLocked(copyName(n))
 	return copyName(n)
 }
 
@@ -136,7 +139,7 @@ func (s *Store) UpdateName(ctx context.Context, n store.Name) (store.Name, error
 func (r *registry) updateLocked(have, n store.Name) store.Name {
 	have.Owner, have.State, have.Attrs = n.Owner, n.State, bytes.Clone(n.Attrs)
 	have.Gen++
-	r.byKind[n.Kind][n.Name] = have
+	r.putLocked(have)
 	return copyName(have)
 }
 
@@ -151,7 +154,7 @@ func (s *Store) DeleteName(ctx context.Context, kind store.NameKind, name string
 	if _, err := r.atGenLocked("delete name", kind, name, gen); err != nil {
 		return err
 	}
-	delete(r.byKind[kind], name)
+	r.deleteLocked(kind, name)
 	return nil
 }
 
@@ -174,7 +177,7 @@ func (s *Store) CommitNames(ctx context.Context, changes ...store.NameChange) er
 	for _, c := range changes {
 		switch n := c.Name; {
 		case c.Op == store.NameDelete:
-			delete(r.byKind[n.Kind], n.Name)
+			r.deleteLocked(n.Kind, n.Name)
 		case c.Op == store.NamePut && n.ID == 0:
 			r.createLocked(n, store.TimeOf(s.clock()))
 		case c.Op == store.NamePut:

@@ -98,7 +98,9 @@ func (t *txn) commitLocked() error {
 		return err
 	}
 	mu := &t.s.mu
+	var cols store.Cols
 	for k, w := range t.writes {
+		cols |= 1 << k.col
 		if w.value == nil {
 			mu.rows.Delete(k)
 		} else {
@@ -113,6 +115,7 @@ func (t *txn) commitLocked() error {
 		mu.gc = append(mu.gc, GCEntry{Ref: r, Due: mu.time + gcDelay})
 	}
 	t.s.bells.Ring(t.rung) // whoever reads again waits for the lock
+	t.s.names.rowsChanged(t.ns, cols)
 	return nil
 }
 

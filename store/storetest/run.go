@@ -41,6 +41,14 @@ func Run(t *testing.T, open Open) {
 	t.Run("relay", s.testRelay)
 }
 
+// RunJobs runs the suite of [store.Jobs] on one store that open returns.
+func RunJobs(t *testing.T, open Open) {
+	s := &suite{Store: open(t, Machine{})}
+	t.Run("assignments", s.testAssignments)
+	t.Run("changes", s.testChanges)
+	t.Run("list", s.testJobList)
+}
+
 type suite struct {
 	store.Store
 	names atomic.Int64

@@ -121,6 +121,7 @@ func TestReleasedBinary(t *testing.T) {
 		t.Run("upgrade of server processes", func(t *testing.T) { upgradeProcesses(t, binary, r != firstRelease) })
 		if r == releases[len(releases)-1] {
 			t.Run("rolling upgrade", func(t *testing.T) { rollingUpgrade(t, binary) })
+			t.Run("jobs in a rolling upgrade", func(t *testing.T) { rollingJobs(t, binary) })
 		}
 	})
 }

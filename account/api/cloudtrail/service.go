@@ -17,6 +17,7 @@ import (
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/account/table"
 	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/internal/schedule"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -48,6 +49,7 @@ type Service struct {
 	cluster   atomic.Pointer[string]          // the number of the account root, once it is known
 	deliverer atomic.Pointer[trail.Deliverer] // nil until there is a way to S3
 
+	jobs    *schedule.Scheduler // nil without background work
 	stop    context.CancelFunc
 	running sync.WaitGroup
 }
@@ -66,7 +68,9 @@ func Start(cfg Config) (*Service, error) {
 	first, cancel := context.WithTimeout(life, startTime)
 	defer cancel()
 	_ = s.trails.Refresh(first) // the next round tries again, and says why if it fails too
-	s.running.Go(func() { s.work(life) })
+	s.running.Go(func() { s.refresh(life) })
+	s.jobs = schedule.Start(cfg.Store, s.cfg.Now, cfg.Logger)
+	s.running.Go(func() { s.jobs.Serve(life, schedule.Periodic("audit-expiry", expireEvery, s.expire)) })
 	return s, nil
 }
 
@@ -92,6 +96,9 @@ func (s *Service) DeliverBy(transport func(*iam.Identity) http.RoundTripper) {
 		Registry: s.trails, Table: s.table, Sealer: sealer{s.cfg.Keys}, Transport: transport,
 		Region: s.cfg.Region, Now: s.cfg.Now, Objects: s.metrics.deliveries,
 	})
+	if s.jobs != nil {
+		s.jobs.Add(s.deliveryJob())
+	}
 }
 
 // StopWork ends the background work, so that the way to S3 is not needed any more. Calls are still recorded.

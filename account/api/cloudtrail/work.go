@@ -3,62 +3,56 @@ package cloudtrail
 import (
 	"context"
 	"errors"
-	"sync/atomic"
 	"time"
 
 	"github.com/cairn-storage/cairn/account/audit/history"
 	"github.com/cairn-storage/cairn/account/audit/trail"
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/internal/schedule"
 	"github.com/cairn-storage/cairn/store"
 )
 
 const (
-	// visitEvery is how often a gateway looks whether something is due for an account's trails.
+	// visitEvery is how often an account's trails are examined for records and digests that are due.
 	visitEvery = 10 * time.Second
-	// maxVisits is for how many accounts it does so at a time.
+	// maxVisits is for how many accounts a gateway does so at a time.
 	maxVisits = 8
 
-	firstExpiry = 10 * time.Minute
 	expireEvery = time.Hour
 )
 
-// visit is the work for one account's trails.
-type visit struct {
-	gen     uint64
-	began   time.Time
-	running atomic.Bool
-}
-
-// work keeps the copy of the trails fresh and starts what is due, until ctx ends.
-func (s *Service) work(ctx context.Context) {
-	s.running.Go(func() { s.expire(ctx) })
-	visits, places, failing := map[string]*visit{}, make(chan struct{}, maxVisits), false
+// refresh keeps the copy of the trails fresh, until ctx ends.
+func (s *Service) refresh(ctx context.Context) {
+	failing := false
 	for retry.Sleep(ctx, time.Second) == nil {
 		round, cancel := context.WithTimeout(ctx, startTime)
 		err := s.trails.Refresh(round)
-		if cancel(); !failing {
+		cancel()
+		if !failing {
 			s.warn(ctx, "cannot read the trails; auditing continues with the cached configuration", err)
 		}
 		failing = err != nil
-		for account, gen := range s.trails.Generations() {
-			v := visits[account]
-			if v == nil {
-				v = &visit{}
-				visits[account] = v
-			}
-			if v.running.Load() || v.gen == gen && time.Since(v.began) < visitEvery {
-				continue
-			}
-			v.gen, v.began = gen, time.Now()
-			v.running.Store(true)
-			s.running.Go(func() {
-				places <- struct{}{}
-				s.warn(ctx, "trail delivery failed and will be retried; see `aws cloudtrail get-trail-status`", s.deliver(ctx, account))
-				<-places
-				v.running.Store(false)
-			})
-		}
 	}
+}
+
+func (s *Service) deliveryJob() schedule.Job {
+	return schedule.Job{JobSpec: store.JobSpec{Name: "trail-delivery", Of: store.NameTrails}, AtOnce: maxVisits, Run: s.visit}
+}
+
+// visit delivers for one account.
+func (s *Service) visit(ctx context.Context, run *schedule.Run) (schedule.Next, error) {
+	account := run.Resource.Name
+	if s.trails.Generations()[account] < run.Resource.Gen && len(run.Resource.Attrs) > 0 {
+		return schedule.After(time.Second, "this node's copy of the trails"), nil
+	}
+	if len(s.trails.Of(account)) == 0 {
+		return schedule.Idle, nil
+	}
+	err := s.deliver(ctx, account)
+	if err == nil && s.deliverer.Load().Postponed(ctx, account) {
+		return schedule.Leased(visitEvery), nil
+	}
+	return schedule.After(visitEvery, "the next log file or digest"), err
 }
 
 // deliver does what is due for an account's trails, if this process has a way to S3.
@@ -88,11 +82,7 @@ func (s *Service) deleteIfOrphan(ctx context.Context, t *trail.Trail) error {
 	})
 }
 
-func (s *Service) expire(ctx context.Context) {
-	for pause := firstExpiry; retry.Sleep(ctx, pause) == nil; pause = expireEvery {
-		s.warn(ctx, "cannot delete expired audit records; retrying in an hour", history.Expire(ctx, s.table, s.cfg.Now()))
-	}
-}
+func (s *Service) expire(ctx context.Context) error { return history.Expire(ctx, s.table, s.cfg.Now()) }
 
 func (s *Service) warn(ctx context.Context, message string, err error) {
 	if err != nil && ctx.Err() == nil {

@@ -10,7 +10,7 @@
 //
 // # Delivery
 //
-// Every gateway has a [Deliverer]. An object, log file or digest, goes out in three steps, of which
+// One gateway runs an account's [Deliverer]. An object, log file or digest, goes out in three steps, of which
 // the first and the last are conditional on the state being the one that was read:
 //
 //	step                                             if the gateway dies behind it

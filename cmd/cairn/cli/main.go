@@ -89,7 +89,7 @@ Start with "cairn dev", which runs six nodes in three zones in one process.`,
 		newKeyCommand(g), newTargetCommand(g), newAuditCommand(g), newAccountCommand(g), newIAMCommand(g), newBenchCommand(g), newChaosCommand(g),
 		newMetadataCommand(g), newUpgradeCommand(g), newBackupCommand(g), newRestoreCommand(g), newRecoverCommand(g),
 		newReadyCommand(g), newProbeCommand(g), newOperatorCommand(g), newManCommand(),
-		newTopCommand(g), newTraceCommand(g), newSupportBundleCommand(g),
+		newTopCommand(g), newJobsCommand(g), newTraceCommand(g), newSupportBundleCommand(g),
 		newVersionCommand(g),
 		newExitCodesTopic(),
 	)

@@ -1,0 +1,79 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/retry"
+)
+
+// idleResources is how many buckets, filesystems and volumes the row idle-resources has, of each.
+const idleResources = 10_000
+
+// idleCost is what a system uses in a minute without clients.
+type idleCost struct{ cpu, packets float64 }
+
+// manyIdle compares a cluster with many idle resources with the same cluster before it had them.
+func manyIdle(ctx context.Context, s *system) ([]float64, error) {
+	empty, err := prepare(s, "idle", func() (idleCost, error) {
+		// The first minute has the end of the cluster's start.
+		_, err1 := idleMinute(ctx, s)
+		empty, err2 := idleMinute(ctx, s)
+		return empty, errors.Join(err1, err2, createIdle(ctx, s), awaitFirstChecks(ctx, s))
+	})
+	if err != nil {
+		return nil, err
+	}
+	full, err := idleMinute(ctx, s)
+	log.Printf("idle-resources: %+v a minute, and %+v when empty", full, empty)
+	return []float64{full.cpu / empty.cpu, full.packets / empty.packets}, err
+}
+
+func createIdle(ctx context.Context, s *system) error {
+	return work{Clients: 64, Ops: idleResources, Do: func(ctx context.Context, i int) error {
+		name := fmt.Sprint("idle-", i)
+		_, err1 := s.admin.CreateFilesystem(ctx, client.CreateFilesystemRequest{Name: name})
+		_, err2 := s.admin.CreateVolume(ctx, client.CreateVolumeRequest{Name: name, SizeGiB: 1})
+		return errors.Join(err1, err2, s.s3.CreateBucket(ctx, name))
+	}}.Run(ctx)
+}
+
+// awaitFirstChecks waits until the jobs have examined each new resource, which takes five minutes.
+func awaitFirstChecks(ctx context.Context, s *system) error {
+	ctx, cancel := context.WithTimeout(ctx, 30*time.Minute)
+	defer cancel()
+	busy := func(j client.BackgroundJob) bool { return j.Resource != "" }
+	for retry.Sleep(ctx, 20*time.Second) == nil {
+		list, err := s.admin.BackgroundJobs(ctx)
+		if err != nil || len(list.UnknownNodes) == 0 && !slices.ContainsFunc(list.Jobs, busy) {
+			return err
+		}
+	}
+	return fmt.Errorf("idle resources still have background jobs: %w", ctx.Err())
+}
+
+func idleMinute(ctx context.Context, s *system) (idleCost, error) {
+	before, err1 := loopbackPackets()
+	cpu, err2 := s.coreShare(ctx, time.Minute)
+	after, err3 := loopbackPackets()
+	return idleCost{cpu, after - before}, errors.Join(err1, err2, err3)
+}
+
+// loopbackPackets returns how many packets the benchmark's network namespace has carried.
+func loopbackPackets() (packets float64, err error) {
+	table, err := os.ReadFile("/proc/net/dev")
+	if err != nil {
+		return 0, err
+	}
+	_, counters, _ := strings.Cut(string(table), "lo:")
+	var size float64
+	_, err = fmt.Sscan(counters, &size, &packets)
+	return packets, err
+}

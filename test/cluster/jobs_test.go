@@ -1,0 +1,73 @@
+package cluster
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cairn-storage/cairn/node/testcluster"
+	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/storetest"
+)
+
+// splittable lets the conformance machine's namespaces have several ranges.
+type splittable struct{ storetest.Machine }
+
+func (splittable) Split(store.Txn, []byte) error { return nil }
+func (splittable) Merge(store.Txn, []byte) error { return nil }
+
+func TestJobsFollowRangesAndOutliveNodes(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		ctx := t.Context()
+		c := testcluster.Start(t, testcluster.Options{Zones: 3, Nodes: 1, Machines: func() []store.Machine { return []store.Machine{splittable{}} }})
+		b, err := c.Node("a1").Store().CreateName(ctx, store.Name{Kind: store.NameBucket, Name: "b"})
+		require.NoError(t, err)
+		workers := map[string]*storetest.Worker{}
+		remove := map[string]func(){}
+		for _, name := range c.Names() {
+			workers[name] = &storetest.Worker{}
+			remove[name] = c.Node(name).Store().AddWorker(storetest.Job, workers[name])
+		}
+		// settled returns the one node that has the bucket, and requires it to hear of writes and of nothing else.
+		settled := func(stage string) (owner string) {
+			time.Sleep(30 * time.Second)
+			owners := slices.DeleteFunc(slices.Clone(c.Names()), func(name string) bool { return !workers[name].Has(b) })
+			require.Len(t, owners, 1, stage)
+			w := workers[owners[0]]
+			for _, key := range []string{"a", "z"} {
+				before := w.Wakeups(b)
+				require.NoError(t, storetest.Touch(ctx, c.Node(owners[0]).Store(), b.NS(), key))
+				time.Sleep(7 * time.Second)
+				require.Equal(t, before+1, w.Wakeups(b), "%s, key %s", stage, key)
+			}
+			return owners[0]
+		}
+		time.Sleep(2 * time.Minute) // leaders spread over the nodes
+		settled("at the start")
+
+		ranges := c.Node("a1").Ranges()
+		first, _ := c.Node("a1").Root().View().RangeOf(b.NS(), nil)
+		require.NoError(t, ranges.Split(ctx, b.NS(), []byte("m")))
+		require.NoError(t, ranges.Move(ctx, b.NS(), []byte("m"), first.Group%3+1))
+		settled("with a range in another group")
+		require.NoError(t, ranges.Move(ctx, b.NS(), nil, (first.Group+1)%3+1))
+		leader := settled("in another home")
+
+		remove[leader]()
+		substitute := settled("without a worker at the leader")
+		c.Kill(substitute)
+		settled("without that node either")
+		list, err := c.Node(leader).Store().ListJobs(ctx)
+		require.NoError(t, err)
+		require.Equal(t, []string{substitute}, list.Silent)
+
+		c.Restart(substitute)
+		c.WaitReady()
+		c.Node(leader).Store().AddWorker(storetest.Job, workers[leader])
+		time.Sleep(2 * time.Minute)
+		c.Kill(settled("with the leader's worker back"))
+		settled("after the owner's death")
+	})
+}
