@@ -20,7 +20,7 @@
 //
 // # On the nodes
 //
-//	machine     the state machine of inodes, sessions and snapshots, and its typed client
+//	machine     commands on inodes, sessions and snapshots, and their client; machine/fsm applies them
 //	intent      runs its commands across the ranges of a filesystem that was split
 //	catalog     ids, names and settings of filesystems in the name registry
 //	efs         the EFS API

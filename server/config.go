@@ -7,7 +7,7 @@ import (
 	"github.com/cairn-storage/cairn/account/kms/rootkey"
 	"github.com/cairn-storage/cairn/account/table"
 	block "github.com/cairn-storage/cairn/blockapi/machine"
-	file "github.com/cairn-storage/cairn/fileapi/machine"
+	filefsm "github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/internal/logring"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/config"
@@ -20,7 +20,7 @@ import (
 // StateMachines returns the metadata state machines of all services. Every node must be
 // opened, and restored, with this list.
 func StateMachines() []store.Machine {
-	return []store.Machine{object.New(), block.New(), file.New(), table.Machine{}}
+	return []store.Machine{object.New(), block.New(), filefsm.New(), table.Machine{}}
 }
 
 // Engine is the storage that the services run on: a node, or an in-process dev cluster.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/fileapi/mount"
 	"github.com/cairn-storage/cairn/internal/xgcm"
 	"github.com/cairn-storage/cairn/store"
@@ -31,7 +32,7 @@ type files struct {
 }
 
 func newFiles(t *testing.T, encrypted bool) *files {
-	mem := memstore.New(machine.New())
+	mem := memstore.New(fsm.New())
 	c := catalog.New(mem, slog.Default())
 	home, _, err := c.Create(ctx, "home", "alice", &catalog.Settings{})
 	require.NoError(t, err)

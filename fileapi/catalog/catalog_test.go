@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
 )
@@ -17,7 +18,7 @@ import (
 var ctx = context.Background()
 
 func world() (*memstore.Store, *Catalog) {
-	st := memstore.New(machine.New())
+	st := memstore.New(fsm.New())
 	return st, process(st)
 }
 

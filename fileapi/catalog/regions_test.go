@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
@@ -16,7 +17,7 @@ import (
 
 // A filesystem from before an upgrade is reaped on a full disk, and gets its regions when there is space.
 func TestFullDiskPostponesRegions(t *testing.T) {
-	m, reaps := machine.New(), 0
+	m, reaps := fsm.New(), 0
 	rejection := version.NotFinalized("command", version.V3, version.Baseline)
 	c := New(&memstore.Faulty{Store: memstore.New(m), BeforeDo: func(_ context.Context, _, cmd []byte) error {
 		if machine.Reaps(cmd) {

@@ -16,6 +16,7 @@ import (
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
 )
@@ -109,7 +110,7 @@ func simulate(t *testing.T, k kind, f func(*testing.T, *env)) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(26 * 365 * 24 * time.Hour) // blob ids begin in 2020
 		e := &env{
-			t: t, engine: &engine{Store: memstore.New(machine.New()), class: map[store.Ref]store.Class{}},
+			t: t, engine: &engine{Store: memstore.New(fsm.New()), class: map[store.Ref]store.Class{}},
 			rand: rand.New(rand.NewPCG(1, 2)), noise: rand.NewChaCha8([32]byte{}), want: map[machine.Ino][]byte{},
 		}
 		e.files, e.keys = catalog.New(e.engine, discard), kms.New(e.engine, [32]byte{1})

@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/internal/arena"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
@@ -35,7 +35,7 @@ const limit = 32 << 20
 
 func newEnv(t *testing.T) *env {
 	arena.CheckLeaks(t)
-	return &env{Store: memstore.New(machine.New()), t: t, dir: filepath.Join(t.TempDir(), "cache"), data: map[store.Ref][]byte{}}
+	return &env{Store: memstore.New(fsm.New()), t: t, dir: filepath.Join(t.TempDir(), "cache"), data: map[store.Ref][]byte{}}
 }
 
 func (e *env) Get(ctx context.Context, ref store.Ref, off, n int) (*store.Bytes, error) {

@@ -13,7 +13,7 @@ import (
 	"github.com/cairn-storage/cairn/account/iam/iamtest"
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
-	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/store/memstore"
 )
 
@@ -29,7 +29,7 @@ type env struct {
 }
 
 func newEnv(t testing.TB) *env {
-	mem, log := memstore.New(machine.New()), slog.New(slog.DiscardHandler)
+	mem, log := memstore.New(fsm.New()), slog.New(slog.DiscardHandler)
 	users := iam.New(mem, [32]byte{1})
 	e := &env{t: t, keys: map[string]iam.Key{}, files: catalog.New(mem, log), kms: kms.New(mem, [32]byte{1}), mem: mem}
 	e.files.Accounts, e.world = users, iamtest.World{T: t, Names: mem, IAM: users}

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/fileapi/mount"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
@@ -162,7 +163,7 @@ func requireParent(t *testing.T, fd int, path string) {
 
 // twoHosts returns a mount whose process can be replaced, and the directory of another.
 func twoHosts(t *testing.T) (*succession, string) {
-	mem, ns := memstore.New(machine.New()), store.MakeNS(store.KindFile, 7)
+	mem, ns := memstore.New(fsm.New()), store.MakeNS(store.KindFile, 7)
 	_, err := machine.NewClient(mem, ns).Format(t.Context(), &machine.Format{Mode: 0o777})
 	require.NoError(t, err)
 	cfg := mount.Config{Store: mem, FS: ns, Host: "test"}

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/fileapi/mount"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
@@ -22,7 +23,7 @@ import (
 
 // delegated returns a directory of a mount that holds its delegation. before sees each command.
 func delegated(t *testing.T, before func(cmd []byte) error) string {
-	mem, ns := memstore.New(machine.New()), store.MakeNS(store.KindFile, 7)
+	mem, ns := memstore.New(fsm.New()), store.MakeNS(store.KindFile, 7)
 	_, err := machine.NewClient(mem, ns).Format(t.Context(), &machine.Format{Mode: 0o777})
 	require.NoError(t, err)
 	var commits atomic.Int64

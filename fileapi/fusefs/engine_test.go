@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/fileapi/mount"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
@@ -19,7 +20,7 @@ import (
 
 // newEngines returns mounts of one filesystem, as the product makes them.
 func newEngines(t *testing.T, n int) (all []*mount.FS) {
-	mem, ns := memstore.New(machine.New()), store.MakeNS(store.KindFile, 7)
+	mem, ns := memstore.New(fsm.New()), store.MakeNS(store.KindFile, 7)
 	_, err := machine.NewClient(mem, ns).Format(t.Context(), &machine.Format{Mode: 0o777})
 	require.NoError(t, err)
 	for range n {

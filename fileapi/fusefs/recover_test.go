@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/fileapi/mount"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
@@ -57,7 +58,7 @@ func (s *succession) crashIn(opcode uint32, repair func(*os.File) (*os.File, err
 
 func TestRequestsInFlightDuringACrash(t *testing.T) {
 	const opLookup, opMkdir = 1, 9
-	mem, ns := memstore.New(machine.New()), store.MakeNS(store.KindFile, 7)
+	mem, ns := memstore.New(fsm.New()), store.MakeNS(store.KindFile, 7)
 	_, err := machine.NewClient(mem, ns).Format(t.Context(), &machine.Format{Mode: 0o777})
 	require.NoError(t, err)
 	s := newSuccession(t, mount.Config{Store: mem, FS: ns})

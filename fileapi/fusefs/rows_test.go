@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/fileapi/mount"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
@@ -30,7 +31,7 @@ type rows struct {
 
 func newRows(t *testing.T) *rows {
 	ctx := t.Context()
-	c := machine.NewClient(memstore.New(machine.New()), store.MakeNS(store.KindFile, 7))
+	c := machine.NewClient(memstore.New(fsm.New()), store.MakeNS(store.KindFile, 7))
 	_, err := c.Format(ctx, &machine.Format{Mode: 0o777})
 	require.NoError(t, err)
 	s, err := c.OpenSession(ctx, &machine.OpenSession{Host: "test", Lease: machine.MaxLease})

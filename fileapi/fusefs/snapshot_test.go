@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/fileapi/mount"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
@@ -22,7 +23,7 @@ import (
 // snapshotted returns a mount, a client that takes snapshots of what it has, and where the
 // blobs are.
 func snapshotted(t *testing.T) (*mount.FS, *machine.Client, *memstore.Store) {
-	mem, ns := memstore.New(machine.New()), store.MakeNS(store.KindFile, 7)
+	mem, ns := memstore.New(fsm.New()), store.MakeNS(store.KindFile, 7)
 	rows := machine.NewClient(mem, ns)
 	_, err := rows.Format(t.Context(), &machine.Format{Mode: 0o777})
 	require.NoError(t, err)

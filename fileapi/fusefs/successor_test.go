@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/fileapi/mount"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
@@ -97,7 +98,7 @@ func (s *succession) replaceWith(change func(*State)) {
 // TestProgramsDoNotNoticeASuccessor replaces what answers for a mount while programs read, write,
 // append and lock.
 func TestProgramsDoNotNoticeASuccessor(t *testing.T) {
-	mem, ns := memstore.New(machine.New()), store.MakeNS(store.KindFile, 7)
+	mem, ns := memstore.New(fsm.New()), store.MakeNS(store.KindFile, 7)
 	_, err := machine.NewClient(mem, ns).Format(t.Context(), &machine.Format{Mode: 0o777})
 	require.NoError(t, err)
 	cfg := mount.Config{Store: mem, FS: ns, Host: "test"}

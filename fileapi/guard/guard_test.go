@@ -12,6 +12,7 @@ import (
 	"github.com/cairn-storage/cairn/account/iam/iamtest"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
 )
@@ -37,7 +38,7 @@ const region = "us-east-1"
 func origin() *iam.Origin { return &iam.Origin{Time: time.Now(), Address: "10.0.0.1", Secure: true} }
 
 func newWorld(t *testing.T, points ...catalog.AccessPoint) *world {
-	st, log := memstore.New(machine.New()), slog.New(slog.DiscardHandler)
+	st, log := memstore.New(fsm.New()), slog.New(slog.DiscardHandler)
 	w := &world{t: t, store: st, files: catalog.New(st, log), World: iamtest.World{T: t, Names: st, IAM: iam.New(st, [32]byte{1})}}
 	w.guard, w.alice = New(st, w.IAM, region, time.Now, log), w.Identity(w.Root("alice"))
 	var err error

@@ -39,6 +39,6 @@ func (Login) MovesData(cmd []byte) bool { return machine.MovesData(cmd) }
 
 // Patience returns how long a query may wait for notices.
 func (Login) Patience(query []byte) time.Duration {
-	_, patience := machine.New().Waits(query)
+	_, patience := machine.Waits(query)
 	return patience
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
 )
@@ -46,7 +47,7 @@ type world struct {
 }
 
 func newWorld(t require.TestingT, key string) *world {
-	w := &world{t: t, mem: memstore.New(machine.New()), now: time.Now().Add(-1000 * catalog.Day), data: map[machine.Ino][]byte{}}
+	w := &world{t: t, mem: memstore.New(fsm.New()), now: time.Now().Add(-1000 * catalog.Day), data: map[machine.Ino][]byte{}}
 	w.mem.SetClock(func() time.Time {
 		w.now = w.now.Add(time.Millisecond)
 		return w.now

@@ -15,18 +15,18 @@ type Caller struct {
 	Groups  []uint32 // beside GID; at most MaxGroups
 }
 
-func (w *Caller) wire(c *wire.Coder) {
+func (w *Caller) Wire(c *wire.Coder) {
 	wire.Uvarint(c, &w.Session)
 	wire.Uvarint(c, &w.UID)
 	wire.Uvarint(c, &w.GID)
 	wire.List(c, &w.Groups, MaxGroups, func(g *uint32) { wire.Uvarint(c, g) })
 }
 
-func (w *Caller) caller() *Caller { return w }
+func (w *Caller) Sender() *Caller { return w }
 
-func (w *Caller) super() bool { return w.UID == 0 }
+func (w *Caller) Super() bool { return w.UID == 0 }
 
-func (w *Caller) in(group uint32) bool { return w.GID == group || slices.Contains(w.Groups, group) }
+func (w *Caller) In(group uint32) bool { return w.GID == group || slices.Contains(w.Groups, group) }
 
 // Access is what somebody wants to do with an inode.
 type Access uint8
@@ -41,71 +41,43 @@ const (
 // MayBy reports whether attributes alone allow a caller what he wants. If not, ask: there
 // may be an ACL.
 func (w *Caller) MayBy(a *Attr, want Access) bool {
-	if w.super() { // he may not execute a file that nobody may
+	if w.Super() { // he may not execute a file that nobody may
 		return want&MayExec == 0 || a.Type == TypeDir || a.Mode&0o111 != 0
 	}
 	return w.UID == a.UID && want&^Access(a.Mode>>6&7) == 0
 }
 
-// may checks an access by permission bits or ACL: EACCES.
-func (v view) may(who *Caller, r *inodeRec, want Access) error {
-	if who.MayBy(&r.Attr, want) {
-		return nil
-	}
-	if who.super() {
-		return refuse(store.KindDenied, ReasonAccess, "%v", r.Ino)
-	}
-	granted, err := v.granted(who, r, want)
-	if err == nil && want&^granted != 0 {
-		err = refuse(store.KindDenied, ReasonAccess, "%v for user %d", r.Ino, who.UID)
-	}
-	return err
-}
-
-// granted returns what the bits that apply to the caller allow. The first class
-// that he is in decides, though a later one may allow more.
-func (v view) granted(who *Caller, r *inodeRec, want Access) (Access, error) {
-	if who.UID != r.UID && r.flags&flagACL != 0 {
-		a, err := v.acl(r.Ino, xattrAccess)
-		if err != nil {
-			return 0, err
-		}
-		return a.granted(who, r, want), nil
-	}
-	return who.bits(&r.Attr), nil
-}
-
 // mayWriteTo reports whether a directory's attributes alone allow the caller to change its entries.
 func (w *Caller) mayWriteTo(dir *Attr) bool {
 	const want = MayWrite | MayExec
-	return dir.Plain && dir.Links > 0 && (w.super() || w.bits(dir)&want == want)
+	return dir.Plain && dir.Links > 0 && (w.Super() || w.Bits(dir)&want == want)
 }
 
-// bits returns what the permission bits allow that apply to the caller.
-func (w *Caller) bits(a *Attr) Access {
+// Bits returns what the permission bits allow that apply to the caller.
+func (w *Caller) Bits(a *Attr) Access {
 	switch {
 	case w.UID == a.UID:
 		return Access(a.Mode >> 6 & 7)
-	case w.in(a.GID):
+	case w.In(a.GID):
 		return Access(a.Mode >> 3 & 7)
 	}
 	return Access(a.Mode & 7)
 }
 
-// owns checks that the caller is the owner or the superuser: EPERM.
-func (w *Caller) owns(a *Attr) error {
-	if w.super() || w.UID == a.UID {
+// Owns checks that the caller is the owner or the superuser: EPERM.
+func (w *Caller) Owns(a *Attr) error {
+	if w.Super() || w.UID == a.UID {
 		return nil
 	}
-	return refuse(store.KindDenied, ReasonOwner, "%v for user %d", a.Ino, w.UID)
+	return Refuse(store.KindDenied, ReasonOwner, "%v for user %d", a.Ino, w.UID)
 }
 
-// mayRemove checks that an entry of dir may be removed or replaced by the
+// MayRemove checks that an entry of dir may be removed or replaced by the
 // caller, who may write to dir: in a sticky directory only if the inode or the
 // directory is his.
-func (w *Caller) mayRemove(dir, x *Attr) error {
+func (w *Caller) MayRemove(dir, x *Attr) error {
 	if dir.Mode&ModeSticky == 0 || w.UID == dir.UID {
 		return nil
 	}
-	return w.owns(x)
+	return w.Owns(x)
 }

@@ -40,34 +40,34 @@ func (c *Client) looking(who Caller) Caller {
 	return who
 }
 
-// message writes a command or query behind its number.
-func message(op opcode, body wirer) []byte {
-	c := wire.NewWriter(formatV1)
+// Message writes a command or query behind its number.
+func Message(op Opcode, body Wirer) []byte {
+	c := wire.NewWriter(FormatV1)
 	wire.Uvarint(c, &op)
-	body.wire(c)
+	body.Wire(c)
 	return c.B
 }
 
-// do runs a command that belongs to an inode; reply may be nil.
-func (c *Client) do(ctx context.Context, n Ino, op opcode, cmd, reply wirer, placed ...store.Placed) error {
-	b, err := c.rows.Do(ctx, c.fs, n.Key(), message(op, cmd), placed...)
+// Do runs a command that belongs to an inode; reply may be nil.
+func (c *Client) Do(ctx context.Context, n Ino, op Opcode, cmd, reply Wirer, placed ...store.Placed) error {
+	b, err := c.rows.Do(ctx, c.fs, n.Key(), Message(op, cmd), placed...)
 	if err != nil {
 		return err
 	}
-	a := &answer{body: reply}
+	a := &Answer{Body: reply}
 	if err := decode(b, a, store.KindInternal, "reply"); err != nil {
 		return err
 	}
-	if a.recalled {
-		return named(commands.Kinds[op].Name, hinted(refuse(store.KindConflict, ReasonRecall, "%v", n), "repeat it after a moment"))
+	if a.Recalled {
+		return Named(Commands.Kinds[op].Name, Hinted(Refuse(store.KindConflict, ReasonRecall, "%v", n), "repeat it after a moment"))
 	}
 	return nil
 }
 
 // ask answers a query that belongs to an inode.
-func (c *Client) ask(ctx context.Context, n Ino, op opcode, q, reply wirer) error {
+func (c *Client) ask(ctx context.Context, n Ino, op Opcode, q, reply Wirer) error {
 	for {
-		b, err := c.rows.Ask(ctx, c.fs, n.Key(), message(op, q))
+		b, err := c.rows.Ask(ctx, c.fs, n.Key(), Message(op, q))
 		if store.ReasonOf(err) == ReasonLent {
 			if err = c.reclaim(ctx, err); err == nil {
 				continue
@@ -83,13 +83,13 @@ func (c *Client) ask(ctx context.Context, n Ino, op opcode, q, reply wirer) erro
 // Format makes the filesystem, if it has not been made, and returns its root.
 func (c *Client) Format(ctx context.Context, x *Format) (*Attr, error) {
 	var a Attr
-	return &a, c.do(ctx, Root, opFormat, x, &a)
+	return &a, c.Do(ctx, Root, OpFormat, x, &a)
 }
 
 // Lookup returns the inode that has a name in a directory.
 func (c *Client) Lookup(ctx context.Context, who *Caller, dir Ino, name string) (*Attr, error) {
 	var a Attr
-	return &a, c.ask(ctx, dir, queryLookup, &askLookup{c.looking(*who), dir, name}, &a)
+	return &a, c.ask(ctx, dir, QueryLookup, &AskLookup{c.looking(*who), dir, name}, &a)
 }
 
 // Attr returns an inode.
@@ -101,7 +101,7 @@ func (c *Client) Attr(ctx context.Context, n Ino) (*Attr, error) {
 // open has to ask.
 func (c *Client) Access(ctx context.Context, who *Caller, n Ino, want Access) (*Attr, error) {
 	var a Attr
-	return &a, c.ask(ctx, n, queryAttr, &askAttr{c.looking(*who), n, want}, &a)
+	return &a, c.ask(ctx, n, QueryAttr, &AskAttr{c.looking(*who), n, want}, &a)
 }
 
 // Entries returns up to max entries of a directory behind a cookie, 0 for the
@@ -112,37 +112,37 @@ func (c *Client) Entries(ctx context.Context, dir Ino, after uint64, max int, at
 		return nil, err
 	}
 	var l Entries
-	return &l, c.ask(ctx, dir, queryEntries, &askEntries{dir, after, uint32(max), attrs, c.looking(Caller{}).Session}, &l)
+	return &l, c.ask(ctx, dir, QueryEntries, &AskEntries{dir, after, uint32(max), attrs, c.looking(Caller{}).Session}, &l)
 }
 
 // Make makes an inode with a name.
 func (c *Client) Make(ctx context.Context, x *Make) (*Made, error) {
 	var m Made
-	return &m, c.do(ctx, x.Dir, opMake, x, &m)
+	return &m, c.Do(ctx, x.Dir, OpMake, x, &m)
 }
 
 // Create makes an inode with a name, and leases it.
 func (c *Client) Create(ctx context.Context, x *Create) (*Created, error) {
 	var r Created
-	return &r, c.do(ctx, x.Dir, opCreate, x, &r)
+	return &r, c.Do(ctx, x.Dir, OpCreate, x, &r)
 }
 
 // Link gives an inode a further name.
 func (c *Client) Link(ctx context.Context, x *Link) (*Attr, error) {
 	var a Attr
-	return &a, c.do(ctx, x.Dir, opLink, x, &a)
+	return &a, c.Do(ctx, x.Dir, OpLink, x, &a)
 }
 
 // Remove removes a name.
 func (c *Client) Remove(ctx context.Context, x *Remove) (*Removed, error) {
 	var r Removed
-	return &r, c.do(ctx, x.Dir, opRemove, x, &r)
+	return &r, c.Do(ctx, x.Dir, OpRemove, x, &r)
 }
 
 // Rename moves a name.
 func (c *Client) Rename(ctx context.Context, x *Rename) (*Renamed, error) {
 	var r Renamed
-	return &r, c.do(ctx, x.Dir, opRename, x, &r)
+	return &r, c.Do(ctx, x.Dir, OpRename, x, &r)
 }
 
 // SetAttr sets attributes of an inode. A file that more than 16 GiB are cut from
@@ -150,7 +150,7 @@ func (c *Client) Rename(ctx context.Context, x *Rename) (*Renamed, error) {
 func (c *Client) SetAttr(ctx context.Context, x *SetAttr) (*Attr, error) {
 	for {
 		var a Attr
-		if err := c.do(ctx, x.Ino, opSetAttr, x, &a); err != nil || x.Set&SetSize == 0 || a.Size <= x.Size {
+		if err := c.Do(ctx, x.Ino, OpSetAttr, x, &a); err != nil || x.Set&SetSize == 0 || a.Size <= x.Size {
 			return &a, err
 		}
 	}
@@ -159,17 +159,17 @@ func (c *Client) SetAttr(ctx context.Context, x *SetAttr) (*Attr, error) {
 // SetXattr sets or removes an extended attribute.
 func (c *Client) SetXattr(ctx context.Context, x *SetXattr) (*Attr, error) {
 	var a Attr
-	return &a, c.do(ctx, x.Ino, opSetXattr, x, &a)
+	return &a, c.Do(ctx, x.Ino, OpSetXattr, x, &a)
 }
 
 // Xattr returns the value of an extended attribute.
 func (c *Client) Xattr(ctx context.Context, who *Caller, n Ino, name string) ([]byte, error) {
 	var l Xattrs
-	if err := c.ask(ctx, n, queryXattrs, &askXattrs{*who, n, name}, &l); err != nil {
+	if err := c.ask(ctx, n, QueryXattrs, &AskXattrs{*who, n, name}, &l); err != nil {
 		return nil, err
 	}
 	if len(l.List) != 1 {
-		return nil, noXattr(n, name)
+		return nil, NoXattr(n, name)
 	}
 	return l.List[0].Value, nil
 }
@@ -177,23 +177,23 @@ func (c *Client) Xattr(ctx context.Context, who *Caller, n Ino, name string) ([]
 // Xattrs returns the extended attributes of an inode.
 func (c *Client) Xattrs(ctx context.Context, who *Caller, n Ino) (*Xattrs, error) {
 	var l Xattrs
-	return &l, c.ask(ctx, n, queryXattrs, &askXattrs{*who, n, ""}, &l)
+	return &l, c.ask(ctx, n, QueryXattrs, &AskXattrs{*who, n, ""}, &l)
 }
 
 // SetLimit limits what may be below a directory.
 func (c *Client) SetLimit(ctx context.Context, x *SetLimit) error {
-	return Insist(ctx, func() error { return c.do(ctx, x.Dir, opSetLimit, x, nil) })
+	return Insist(ctx, func() error { return c.Do(ctx, x.Dir, OpSetLimit, x, nil) })
 }
 
 // SetUserLimit limits what the inodes of a user may take.
 func (c *Client) SetUserLimit(ctx context.Context, x *SetUserLimit) error {
-	return Insist(ctx, func() error { return c.do(ctx, Root, opSetUserLimit, x, nil) })
+	return Insist(ctx, func() error { return c.Do(ctx, Root, OpSetUserLimit, x, nil) })
 }
 
 // Space returns what is below a directory; below [Root], what statfs tells.
 func (c *Client) Space(ctx context.Context, dir Ino) (*Space, error) {
 	var s Space
-	return &s, c.ask(ctx, dir, querySpace, &askSpace{dir}, &s)
+	return &s, c.ask(ctx, dir, QuerySpace, &AskSpace{dir}, &s)
 }
 
 // Users returns up to max users, from one on.
@@ -202,13 +202,13 @@ func (c *Client) Users(ctx context.Context, from uint32, max int) (*Users, error
 		return nil, err
 	}
 	var l Users
-	return &l, c.ask(ctx, Root, queryUsers, &askUsers{from, uint32(max)}, &l)
+	return &l, c.ask(ctx, Root, QueryUsers, &AskUsers{from, uint32(max)}, &l)
 }
 
 // Below returns inodes, if all that are there are below a directory or are it; else the error is
 // [ReasonAccess].
 func (c *Client) Below(ctx context.Context, dir Ino, inos []Ino) ([]Attr, error) {
 	var b Below
-	err := c.ask(ctx, dir, queryBelow, &askBelow{dir, inos}, &b)
+	err := c.ask(ctx, dir, QueryBelow, &AskBelow{dir, inos}, &b)
 	return b.List, err
 }

@@ -10,43 +10,43 @@ import (
 // OpenSession begins a session.
 func (c *Client) OpenSession(ctx context.Context, x *OpenSession) (*Opened, error) {
 	var o Opened
-	return &o, c.do(ctx, Root, opOpenSession, x, &o)
+	return &o, c.Do(ctx, Root, OpOpenSession, x, &o)
 }
 
 // Renew extends a session's lease.
 func (c *Client) Renew(ctx context.Context, x *Renew) (*Renewed, error) {
 	var r Renewed
-	return &r, c.do(ctx, Root, opRenew, x, &r)
+	return &r, c.Do(ctx, Root, OpRenew, x, &r)
 }
 
 // CloseSession ends a session. Call Reap.
 func (c *Client) CloseSession(ctx context.Context, x *CloseSession) error {
-	return c.do(ctx, Root, opCloseSession, x, nil)
+	return c.Do(ctx, Root, OpCloseSession, x, nil)
 }
 
 // Announce tells which files stay open.
 func (c *Client) Announce(ctx context.Context, x *Announce) (*Announced, error) {
 	var a Announced
-	return &a, c.do(ctx, Root, opAnnounce, x, &a)
+	return &a, c.Do(ctx, Root, OpAnnounce, x, &a)
 }
 
 // Reap takes a step in removing what is left of ended sessions and removed files.
 // Call it until there is no more; several may.
 func (c *Client) Reap(ctx context.Context) (*Reaped, error) {
 	var r Reaped
-	return &r, c.do(ctx, Root, opReap, &reap{}, &r)
+	return &r, c.Do(ctx, Root, OpReap, &Reap{}, &r)
 }
 
 // SetLock takes a lock or gives it back.
 func (c *Client) SetLock(ctx context.Context, x *SetLock) (*Locked, error) {
 	var l Locked
-	return &l, c.do(ctx, x.Ino, opSetLock, x, &l)
+	return &l, c.Do(ctx, x.Ino, OpSetLock, x, &l)
 }
 
 // TestLock tells whether a lock could be had, and else who has one in its way.
 func (c *Client) TestLock(ctx context.Context, n Ino, l Lock) (*Locked, error) {
 	var r Locked
-	return &r, c.ask(ctx, n, queryLock, &askLock{n, l}, &r)
+	return &r, c.ask(ctx, n, QueryLock, &AskLock{n, l}, &r)
 }
 
 // Lease asks for leases on inodes.
@@ -55,36 +55,36 @@ func (c *Client) Lease(ctx context.Context, x *Lease) (*Leased, error) {
 	if len(x.Inos) == 0 {
 		return &l, nil
 	}
-	return &l, c.do(ctx, x.Inos[0], opLease, x, &l)
+	return &l, c.Do(ctx, x.Inos[0], OpLease, x, &l)
 }
 
 // Yield gives leases back.
 func (c *Client) Yield(ctx context.Context, x *Yield) error {
-	return c.do(ctx, Root, opYield, x, nil)
+	return c.Do(ctx, Root, OpYield, x, nil)
 }
 
 // Batch does what the session has done in directories that are lent to it.
 func (c *Client) Batch(ctx context.Context, x *Batch, placed ...store.Placed) (*Batched, error) {
 	var b Batched
-	return &b, c.do(ctx, Root, opBatch, x, &b, placed...)
+	return &b, c.Do(ctx, Root, OpBatch, x, &b, placed...)
 }
 
 // Reserve draws numbers for directories that are made in batches.
 func (c *Client) Reserve(ctx context.Context, x *Reserve) (*Reserved, error) {
 	var r Reserved
-	return &r, c.do(ctx, Root, opReserve, x, &r)
+	return &r, c.Do(ctx, Root, OpReserve, x, &r)
 }
 
 // Notices returns what a session is to be told.
 func (c *Client) Notices(ctx context.Context, s SessionID) (*Notices, error) {
 	var l Notices
-	return &l, c.ask(ctx, Root, queryNotices, &askNotices{s}, &l)
+	return &l, c.ask(ctx, Root, QueryNotices, &AskNotices{s}, &l)
 }
 
 // Await is [Client.Notices], but waits for up to [store.Patience] until there is something to be
 // told. If there is nothing, that was so when Await began. A node of an older version does not wait.
 func (c *Client) Await(ctx context.Context, s SessionID) (*Notices, error) {
-	b, err := c.rows.Ask(ctx, c.fs, Root.Key(), message(queryAwait, &awaitNotices{askNotices{s}}))
+	b, err := c.rows.Ask(ctx, c.fs, Root.Key(), Message(QueryAwait, &AwaitNotices{AskNotices{s}}))
 	if store.Is(err, store.KindUnknownFormat) {
 		return c.Notices(ctx, s)
 	}
@@ -94,8 +94,8 @@ func (c *Client) Await(ctx context.Context, s SessionID) (*Notices, error) {
 // AwaitLong is [Client.Await] with a patience of up to [store.MaxPatience]. A node of an older version
 // fails it with [store.KindUnknownFormat].
 func (c *Client) AwaitLong(ctx context.Context, s SessionID, patience time.Duration) (*Notices, error) {
-	q := &awaitLong{awaitNotices{askNotices{s}}, uint32(min(patience, store.MaxPatience).Milliseconds())}
-	return awaited(c.rows.Ask(ctx, c.fs, Root.Key(), message(queryAwaitLong, q)))
+	q := &AwaitLong{AwaitNotices{AskNotices{s}}, uint32(min(patience, store.MaxPatience).Milliseconds())}
+	return awaited(c.rows.Ask(ctx, c.fs, Root.Key(), Message(QueryAwaitLong, q)))
 }
 
 func awaited(b []byte, err error) (*Notices, error) {
@@ -112,5 +112,5 @@ func (c *Client) Sessions(ctx context.Context, after SessionID, max int) (*Sessi
 		return nil, err
 	}
 	var l Sessions
-	return &l, c.ask(ctx, Root, querySessions, &askSessions{after, uint32(max)}, &l)
+	return &l, c.ask(ctx, Root, QuerySessions, &AskSessions{after, uint32(max)}, &l)
 }

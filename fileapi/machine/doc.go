@@ -1,7 +1,6 @@
-// Package machine is the rows and the commands of shared filesystems: a
-// deterministic [store.Machine] that the metadata host runs on every replica, and
-// the typed [Client] with which a mount speaks to it. It knows nothing of FUSE, of
-// mounts, or of the EFS API.
+// Package machine has the types, commands and queries of shared filesystems, their encoding,
+// and the typed [Client] that sends them. Package fsm, in this folder, applies them on every
+// replica. Neither knows of FUSE, of mounts, or of the EFS API.
 //
 // # Concepts
 //

@@ -71,7 +71,7 @@ type Attr struct {
 	Plain bool
 }
 
-func (a *Attr) wire(c *wire.Coder) {
+func (a *Attr) Wire(c *wire.Coder) {
 	wire.Uvarint(c, &a.Ino)
 	a.fields(c)
 	c.Bool(&a.Lent)
@@ -111,64 +111,64 @@ func (a *Attr) fields(c *wire.Coder) {
 type inodeFlag uint16
 
 const (
-	flagACL       inodeFlag = 1 << 0  // an access ACL that says more than the mode
-	flagDefault   inodeFlag = 1 << 1  // a default ACL
-	flagXattr     inodeFlag = 1 << 2  // extended attributes, ACLs among them
-	flagLease     inodeFlag = 1 << 3  // a lease row
-	flagWriter    inodeFlag = 1 << 4  // one of the leases is to write
-	flagOpen      inodeFlag = 1 << 5  // it has no name, and sessions have it open
+	FlagACL       inodeFlag = 1 << 0  // an access ACL that says more than the mode
+	FlagDefault   inodeFlag = 1 << 1  // a default ACL
+	FlagXattr     inodeFlag = 1 << 2  // extended attributes, ACLs among them
+	FlagLease     inodeFlag = 1 << 3  // a lease row
+	FlagWriter    inodeFlag = 1 << 4  // one of the leases is to write
+	FlagOpen      inodeFlag = 1 << 5  // it has no name, and sessions have it open
 	flagTag       inodeFlag = 1 << 6  // a tag
-	flagStage     inodeFlag = 1 << 7  // it never had a name; see [Stage]
-	flagImplied   inodeFlag = 1 << 8  // a directory that was made for what is in it; see [Path]
-	flagTier      inodeFlag = 1 << 9  // a tierRec
-	flagUncounted inodeFlag = 1 << 10 // it has no name, and is in no total; see uncount
+	FlagStage     inodeFlag = 1 << 7  // it never had a name; see [Stage]
+	FlagImplied   inodeFlag = 1 << 8  // a directory that was made for what is in it; see [Path]
+	FlagTier      inodeFlag = 1 << 9  // a TierRec
+	FlagUncounted inodeFlag = 1 << 10 // it has no name, and is in no total; see uncount
 	flagsAll      inodeFlag = 1<<11 - 1
 )
 
-// inodeRec is an inode row.
+// InodeRec is an inode row.
 //
 // Format 1: u8 format | uvarint flags | [Attr.fields] | of a directory,
 // uvarint next file, next cookie, bytes and inodes below, their limits | with
-// flagTag the tag | with flagTier uvarint tier, settled, used | u8 back.
-type inodeRec struct {
-	flags inodeFlag
+// flagTag the tag | with FlagTier uvarint tier, settled, used | u8 back.
+type InodeRec struct {
+	Flags inodeFlag
 	Attr
-	dirRec
-	tag string // of a file's bytes, see [Put]; gone when they change
-	tierRec
+	DirRec
+	Tag string // of a file's bytes, see [Put]; gone when they change
+	TierRec
 }
 
-// dirRec is what only a directory has.
-type dirRec struct {
-	next   Ino    // of the next file that is made here
-	cookie uint64 // of the next entry
-	below  Usage  // of all that is below the directory
-	limit  Usage  // of below; 0: none
+// DirRec is what only a directory has.
+type DirRec struct {
+	Next   Ino    // of the next file that is made here
+	Cookie uint64 // of the next entry
+	Below  Usage  // of all that is below the directory
+	Limit  Usage  // of below; 0: none
 }
 
-func (r *inodeRec) wire(c *wire.Coder) {
-	wire.Upto(c, &r.flags, flagsAll)
+func (r *InodeRec) Wire(c *wire.Coder) {
+	wire.Upto(c, &r.Flags, flagsAll)
 	r.fields(c)
-	r.Lent, r.Plain = r.flags&flagWriter != 0, r.flags&flagXattr == 0
+	r.Lent, r.Plain = r.Flags&FlagWriter != 0, r.Flags&FlagXattr == 0
 	if r.Type == TypeDir {
-		wire.Uvarint(c, &r.next)
-		wire.Uvarint(c, &r.cookie)
-		r.below.wire(c)
-		r.limit.wire(c)
+		wire.Uvarint(c, &r.Next)
+		wire.Uvarint(c, &r.Cookie)
+		r.Below.Wire(c)
+		r.Limit.Wire(c)
 	}
-	if r.flags&flagTag != 0 {
-		c.Str(&r.tag, MaxTag)
+	if r.Flags&flagTag != 0 {
+		c.Str(&r.Tag, MaxTag)
 	}
-	if r.flags&flagTier != 0 {
-		r.tierRec.wire(c)
+	if r.Flags&FlagTier != 0 {
+		r.TierRec.Wire(c)
 	}
 }
 
-// setTag gives a file's bytes a tag, "" for none.
-func (r *inodeRec) setTag(tag string) {
-	r.tag = tag
-	if r.flags &^= flagTag; tag != "" {
-		r.flags |= flagTag
+// SetTag gives a file's bytes a tag, "" for none.
+func (r *InodeRec) SetTag(tag string) {
+	r.Tag = tag
+	if r.Flags &^= flagTag; tag != "" {
+		r.Flags |= flagTag
 	}
 }
 
@@ -178,49 +178,33 @@ type Usage struct {
 	Inodes uint64
 }
 
-func (u *Usage) wire(c *wire.Coder) {
+func (u *Usage) Wire(c *wire.Coder) {
 	wire.Uvarint(c, &u.Bytes)
 	wire.Uvarint(c, &u.Inodes)
 }
 
-// same reports whether the row says to snapshots what it said before: leases and tiers are
-// nothing to them.
-func (x *inode) same() bool {
-	if x.row == nil {
-		return false
-	}
-	a, b := x.inodeRec, *x.row
-	for _, r := range []*inodeRec{&a, &b} {
-		r.flags &^= flagLease | flagWriter | flagTier
-		r.Lent, r.tierRec = false, tierRec{}
-	}
-	return a == b
-}
-
-// stale is the error of a request for an inode that is gone. It is never "not
-// found": the caller walks the path again, and finds what has taken the place.
-func stale(n Ino) error {
-	return hinted(refuse(store.KindNotFound, ReasonStale, "%v", n), "look its path up again")
-}
-
-// inode reads an inode. A damaged number is not told from one that is gone.
-func (v view) inode(n Ino) (*inodeRec, error) {
-	b, ok, err := v.rd.Get(colInode, n.Key(), nil)
-	if err != nil {
-		return nil, err
-	}
-	if !ok {
-		return nil, stale(n)
-	}
-	r := &inodeRec{}
-	r.Ino = n
-	return r, decodeRow(b, r, "inode row")
-}
-
-// directory checks that an inode is one.
-func (r *inodeRec) directory() error {
+// Directory checks that an inode is one.
+func (r *InodeRec) Directory() error {
 	if r.Type != TypeDir {
-		return refuse(store.KindInvalid, ReasonNotDir, "%v", r.Ino)
+		return Refuse(store.KindInvalid, ReasonNotDir, "%v", r.Ino)
 	}
 	return nil
+}
+
+// Columns returns where an inode has rows that replicas get, ascending.
+func (r *InodeRec) Columns() []store.Col {
+	cols := []store.Col{ColInode}
+	switch {
+	case r.Type == TypeDir:
+		cols = append(cols, ColEntry, ColOrder)
+	case r.Mapped > 0:
+		cols = append(cols, ColChunk)
+	}
+	if r.Flags&FlagXattr != 0 {
+		cols = append(cols, ColXattr)
+	}
+	if r.Type != TypeDir && r.Links > 1 {
+		cols = append(cols, ColParent)
+	}
+	return cols
 }

@@ -47,8 +47,6 @@ const (
 	MaxBatch = 256
 	// ReservedDirs is how many numbers one Reserve draws.
 	ReservedDirs = 256
-	// reapEvery is how often somebody is asked to reap, in milliseconds.
-	reapEvery = 5000
 )
 
 // Limits of one command or query. They bound its work.
@@ -73,34 +71,21 @@ const (
 	ShiftUnit = 4096
 	// MaxCopy is the most bytes that one command copies by reference.
 	MaxCopy = 1 << 30
-	// stepChunks is how many chunk rows one command removes or moves, or one query
+	// StepChunks is how many chunk rows one command removes or moves, or one query
 	// looks at: those of 16 GiB.
-	stepChunks = 4096
+	StepChunks = 4096
 	// MaxHoldings is how much one query counts of what a session holds.
 	MaxHoldings = 1 << 16
 	// stepErase is the most rows that one step of Erase removes.
 	stepErase = 1000
-	// stepHeld is how many things one step of Reap looks at.
-	stepHeld = 256
-	// stepKept is how many versions of rows one step of Reap takes from a deleted snapshot.
-	stepKept = 256
 	// MaxGather is how many files one command puts together.
 	MaxGather = 1024
-	// stepPaths is how many entries one step of a listing by paths looks at.
-	stepPaths = 10_000
-	// stepWaits is how many locks a search for a deadlock looks at.
-	stepWaits = 1000
-	// maxPieces is the most stretches that one command moves or copies.
-	maxPieces = 1 << 16
-	// mergeInline is the size up to which small appends are put together.
-	mergeInline = 8 << 10
-	// maxText bounds any string of a command where nothing shorter does.
-	maxText = 8192
-	// pageBytes is the size at which a reply is cut.
-	pageBytes = 1 << 20
-	// freeNow is how many chunks a removed file may have whose data is let go by
-	// the command that removes it.
-	freeNow = 64
+	// StepPaths is how many entries one step of a listing by paths looks at.
+	StepPaths = 10_000
+	// MaxText bounds any string of a command where nothing shorter does.
+	MaxText = 8192
+	// PageBytes is the size at which a reply is cut.
+	PageBytes = 1 << 20
 )
 
 // maxChunk is the last chunk of the largest file.
@@ -108,7 +93,7 @@ const maxChunk = MaxSize/ChunkSize - 1
 
 func checkPage(n int) error {
 	if n < 1 || n > MaxPage {
-		return refuse(store.KindInvalid, ReasonArgument, "a page of %d entries", n)
+		return Refuse(store.KindInvalid, ReasonArgument, "a page of %d entries", n)
 	}
 	return nil
 }

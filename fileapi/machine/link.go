@@ -1,9 +1,6 @@
 package machine
 
-import (
-	"github.com/cairn-storage/cairn/internal/wire"
-	"github.com/cairn-storage/cairn/store"
-)
+import "github.com/cairn-storage/cairn/internal/wire"
 
 // Link gives an inode a further name. Directories have one only.
 type Link struct {
@@ -13,39 +10,11 @@ type Link struct {
 	Name string
 }
 
-func (x *Link) wire(c *wire.Coder) {
-	x.Caller.wire(c)
+func (x *Link) Wire(c *wire.Coder) {
+	x.Caller.Wire(c)
 	wire.Uvarint(c, &x.Ino)
 	wire.Uvarint(c, &x.Dir)
-	c.Str(&x.Name, maxText)
-}
-
-func (x *Link) apply(c *change) (wirer, error) {
-	p, err := c.place(x.Dir, x.Name)
-	if err != nil {
-		return nil, err
-	}
-	n, err := c.inode(x.Ino)
-	switch {
-	case err != nil:
-		return nil, err
-	case p.entryRec != nil:
-		return nil, refuse(store.KindExists, ReasonExists, "%q in %v", x.Name, x.Dir)
-	case n.Type == TypeDir:
-		return nil, refuse(store.KindDenied, ReasonOwner, "%v is a directory", x.Ino)
-	case n.Links == 0:
-		return nil, refuse(store.KindNotFound, ReasonName, "%v has no name any more", x.Ino)
-	}
-	if err := c.may(c.who, &p.dir.inodeRec, MayWrite); err != nil {
-		return nil, err
-	}
-	if err := c.addName(n, x.Dir); err != nil {
-		return nil, err
-	}
-	if err := c.alter(n); err != nil {
-		return nil, err
-	}
-	return &n.Attr, c.enter(p, n)
+	c.Str(&x.Name, MaxText)
 }
 
 // Remove removes a name: unlink, and with Directory rmdir. It needs write
@@ -62,15 +31,15 @@ type Remove struct {
 	Remover Remover
 }
 
-func (x *Remove) wire(c *wire.Coder) {
-	x.Caller.wire(c)
+func (x *Remove) Wire(c *wire.Coder) {
+	x.Caller.Wire(c)
 	wire.Uvarint(c, &x.Dir)
-	c.Str(&x.Name, maxText)
+	c.Str(&x.Name, MaxText)
 	c.Bool(&x.Directory)
 	known := x.Remover.Process != 0
 	c.Bools(&x.Open, &known)
 	if known {
-		x.Remover.wire(c)
+		x.Remover.Wire(c)
 		c.Require(x.Remover.Process != 0)
 	}
 }
@@ -81,37 +50,16 @@ type Removed struct {
 	Links uint32 // that are left
 }
 
-func (r *Removed) wire(c *wire.Coder) {
+func (r *Removed) Wire(c *wire.Coder) {
 	wire.Uvarint(c, &r.Ino)
 	wire.Uvarint(c, &r.Links)
-}
-
-func (x *Remove) apply(c *change) (wirer, error) {
-	p, n, err := c.existing(x.Dir, x.Name)
-	if err != nil {
-		return nil, err
-	}
-	if err := c.mayTake(p, n); err != nil {
-		return nil, err
-	}
-	if err := p.replaceable(n, x.Directory); err != nil {
-		return nil, err
-	}
-	if err := c.leave(p); err != nil {
-		return nil, err
-	}
-	p.remover = x.Remover
-	if err := c.unname(n, p, x.Open); err != nil {
-		return nil, err
-	}
-	return &Removed{n.Ino, n.Links}, nil
 }
 
 // Expect changes the attributes of a directory, and of n which has the name in it, to what x will
 // make of them. It returns false, and changes nothing, if more than attributes decides, or if x will
 // be refused.
 func (x *Remove) Expect(dir, n *Attr, now int64) bool {
-	if !x.mayWriteTo(dir) || x.mayRemove(dir, n) != nil || !n.only() || x.Directory != (n.Type == TypeDir) || x.Directory && n.Size > 0 {
+	if !x.mayWriteTo(dir) || x.MayRemove(dir, n) != nil || !n.only() || x.Directory != (n.Type == TypeDir) || x.Directory && n.Size > 0 {
 		return false
 	}
 	dir.left(n, now)
@@ -137,26 +85,4 @@ func (a *Attr) left(n *Attr, now int64) {
 	if a.Size--; n.Type == TypeDir {
 		a.Links--
 	}
-}
-
-// mayTake checks that the caller may take the entry of n away.
-func (c *change) mayTake(p *place, n *inode) error {
-	if err := c.may(c.who, &p.dir.inodeRec, MayWrite); err != nil {
-		return err
-	}
-	return c.who.mayRemove(&p.dir.Attr, &n.Attr)
-}
-
-// replaceable checks that n, which has the place, can go: as an empty directory,
-// or as something else.
-func (p *place) replaceable(n *inode, directory bool) error {
-	switch {
-	case directory && n.Type != TypeDir:
-		return refuse(store.KindInvalid, ReasonNotDir, "%q in %v", p.name, p.dir.Ino)
-	case !directory && n.Type == TypeDir:
-		return refuse(store.KindInvalid, ReasonIsDir, "%q in %v", p.name, p.dir.Ino)
-	case directory && n.Size > 0:
-		return refuse(store.KindNotEmpty, ReasonNotEmpty, "%q in %v", p.name, p.dir.Ino)
-	}
-	return nil
 }

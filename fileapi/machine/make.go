@@ -1,6 +1,8 @@
 package machine
 
 import (
+	"context"
+
 	"github.com/cairn-storage/cairn/internal/wire"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -22,18 +24,18 @@ type Make struct {
 	// name is returned, if a file is to be made and it is no directory.
 	Exclusive bool
 
-	promised Ino // see Part
+	Promised Ino // see Part
 }
 
-func (x *Make) wire(c *wire.Coder) {
-	x.Caller.wire(c)
+func (x *Make) Wire(c *wire.Coder) {
+	x.Caller.Wire(c)
 	wire.Uvarint(c, &x.Dir)
-	c.Str(&x.Name, maxText)
+	c.Str(&x.Name, MaxText)
 	wire.Upto(c, &x.Type, TypeBlock)
 	wire.Upto(c, &x.Mode, ModeAll)
 	wire.Upto(c, &x.Umask, ModePerm)
 	wire.Uvarint(c, &x.Device)
-	c.Str(&x.Target, maxText)
+	c.Str(&x.Target, MaxText)
 	c.Bool(&x.Exclusive)
 }
 
@@ -43,90 +45,27 @@ type Made struct {
 	Existed bool
 }
 
-func (m *Made) wire(c *wire.Coder) {
-	m.Attr.wire(c)
+func (m *Made) Wire(c *wire.Coder) {
+	m.Attr.Wire(c)
 	c.Bool(&m.Existed)
 }
 
-func (x *Make) apply(c *change) (wirer, error) {
-	p, err := c.place(x.Dir, x.Name)
-	if err != nil {
-		return nil, err
-	}
-	if p.entryRec != nil {
-		return x.existing(c, p)
-	}
-	if err := c.may(c.who, &p.dir.inodeRec, MayWrite); err != nil {
-		return nil, err
-	}
-	if err := x.check(); err != nil {
-		return nil, err
-	}
-	n, err := x.inode(c, p.dir)
-	if err != nil {
-		return nil, err
-	}
-	if err := c.enter(p, n); err != nil {
-		return nil, err
-	}
-	c.charge(p.dir.Ino, 0, 1)
-	c.chargeUser(n.UID, 0, 1)
-	return &Made{Attr: n.Attr}, nil
-}
-
-func (x *Make) existing(c *change, p *place) (wirer, error) {
-	if x.Exclusive || x.Type != TypeFile {
-		return nil, refuse(store.KindExists, ReasonExists, "%q in %v", x.Name, x.Dir)
-	}
-	n, err := c.inode(p.ino)
-	if err != nil {
-		return nil, err
-	}
-	if n.Type == TypeDir {
-		return nil, refuse(store.KindInvalid, ReasonIsDir, "%q in %v", x.Name, x.Dir)
-	}
-	return &Made{n.Attr, true}, nil
-}
-
-func (x *Make) check() error {
+func (x *Make) Check() error {
 	switch {
 	case x.Type == 0:
-		return refuse(store.KindInvalid, ReasonArgument, "%v", x.Type)
-	case (x.Type == TypeChar || x.Type == TypeBlock) && !x.super():
-		return refuse(store.KindDenied, ReasonOwner, "%v", x.Type)
+		return Refuse(store.KindInvalid, ReasonArgument, "%v", x.Type)
+	case (x.Type == TypeChar || x.Type == TypeBlock) && !x.Super():
+		return Refuse(store.KindDenied, ReasonOwner, "%v", x.Type)
 	case x.Type == TypeSymlink && x.Target == "":
-		return refuse(store.KindNotFound, ReasonName, "empty link target")
+		return Refuse(store.KindNotFound, ReasonName, "empty link target")
 	case len(x.Target) > MaxTarget:
-		return refuse(store.KindTooLarge, ReasonLong, "link target of %d bytes", len(x.Target))
+		return Refuse(store.KindTooLarge, ReasonLong, "link target of %d bytes", len(x.Target))
 	}
 	return nil
 }
 
-// inode makes the new inode.
-func (x *Make) inode(c *change, dir *inode) (*inode, error) {
-	n, err := x.born(c, dir)
-	if err != nil {
-		return nil, err
-	}
-	return n, x.inherit(c, n, dir)
-}
-
-// born makes the new inode as its maker wants it.
-func (x *Make) born(c *change, dir *inode) (*inode, error) {
-	no, err := x.number(c, dir)
-	if err != nil {
-		return nil, err
-	}
-	n := &inode{changed: true}
-	if n.Attr = x.attr(dir.Ino, no, c.now); x.Type == TypeDir {
-		n.next, n.cookie = no+1, firstCookie
-	}
-	c.inodes = append(c.inodes, n)
-	return n, nil
-}
-
-// attr returns the new inode as its maker wants it.
-func (x *Make) attr(dir, no Ino, now int64) Attr {
+// Attr returns the new inode as its maker wants it.
+func (x *Make) Attr(dir, no Ino, now int64) Attr {
 	a := Attr{
 		Ino: no, Type: x.Type, Mode: x.Mode, UID: x.UID, GID: x.GID, Links: 1, Parent: dir, Version: 1, Data: 1,
 		Mtime: now, Ctime: now, Atime: now, Btime: now, Plain: true,
@@ -146,94 +85,76 @@ func (x *Make) attr(dir, no Ino, now int64) Attr {
 // be; versions stay as they are. It returns nil if more than attributes decides, or if x will be refused. Whether the name is
 // taken is the caller's to know.
 func (x *Make) Expect(dir *Attr, no Ino, now int64) *Attr {
-	if !x.mayWriteTo(dir) || dir.Links > MaxLinks || checkName(x.Name) != nil || x.check() != nil {
+	if !x.mayWriteTo(dir) || dir.Links > MaxLinks || CheckName(x.Name) != nil || x.Check() != nil {
 		return nil
 	}
-	a := x.attr(dir.Ino, no, now)
-	if a.inheritGroup(x.caller(), dir); x.Type != TypeSymlink {
+	a := x.Attr(dir.Ino, no, now)
+	if a.InheritGroup(x.Sender(), dir); x.Type != TypeSymlink {
 		a.Mode &^= x.Umask
 	}
 	dir.entered(&a, now)
 	return &a
 }
 
-// inherit gives the new inode what it has from its directory.
-func (x *Make) inherit(c *change, n, dir *inode) error {
-	n.inheritGroup(x.caller(), &dir.Attr)
-	if x.Type == TypeSymlink {
-		return nil
-	}
-	err := c.inheritACL(n, dir, x.Umask)
-	n.Plain = n.flags&flagXattr == 0
-	return err
-}
-
-// number draws the number of a new inode, or takes the one that was promised.
-func (x *Make) number(c *change, dir *inode) (Ino, error) {
-	if x.Type == TypeDir && x.promised != 0 {
-		return x.promised, c.reserved(x.promised)
-	}
-	if x.Type == TypeDir {
-		return c.drawBlocks(c.layout.RegionFor(&dir.Attr, x.Name), 1)
-	}
-	if x.promised == 0 {
-		c.retireBlock(dir)
-	}
-	no, err := c.fileNumber(dir)
-	if err == nil && x.promised != 0 && no != x.promised {
-		err = refuse(store.KindConflict, ReasonVersion, "%v, not %v", no, x.promised)
-	}
-	return no, err
-}
-
-// fileNumber draws the number of a new inode that is no directory.
-func (c *change) fileNumber(dir *inode) (Ino, error) {
-	if dir.next&blockMask == 0 {
-		b, err := c.drawBlocks(c.layout.Region(dir.Ino), 1)
-		if err != nil {
-			return 0, err
-		}
-		dir.next = b + 1
-	}
-	dir.next++
-	return dir.next - 1, nil
-}
-
-// inheritGroup applies the set-group-id bit of the directory: what is made in it
+// InheritGroup applies the set-group-id bit of the directory: what is made in it
 // has its group, and directories the bit too. A file does not get the bit for a
 // group that its maker is not in.
-func (a *Attr) inheritGroup(who *Caller, dir *Attr) {
+func (a *Attr) InheritGroup(who *Caller, dir *Attr) {
 	if dir.Mode&ModeSetGID == 0 {
 		return
 	}
 	a.GID = dir.GID
 	if a.Type == TypeDir {
 		a.Mode |= ModeSetGID
-	} else if a.Mode&0o010 != 0 && !who.super() && !who.in(a.GID) {
+	} else if a.Mode&0o010 != 0 && !who.Super() && !who.In(a.GID) {
 		a.Mode &^= ModeSetGID
 	}
 }
 
-// inheritACL gives a new inode the permissions that the directory's default ACL
-// leaves of those asked for, or the umask.
-func (c *change) inheritACL(n, dir *inode, umask uint16) error {
-	if dir.flags&flagDefault == 0 {
-		n.Mode &^= umask
-		return nil
-	}
-	def, err := c.acl(dir.Ino, xattrDefault)
-	if err != nil {
-		return err
-	}
-	own, mode := def.inherit(n.Mode)
-	n.Mode = mode
-	if !own.minimal() {
-		n.flags |= flagACL | flagXattr
-		c.put(colXattr, n.Ino, []byte(xattrAccess), &valueRec{own.format()})
-	}
-	if n.Type == TypeDir {
-		n.flags |= flagDefault | flagXattr
-		c.put(colXattr, n.Ino, []byte(xattrDefault), &valueRec{def.format()})
-	}
-	return nil
+// Create is a Make that gives the session a lease to read what it makes, so that its maker
+// need not ask for that, or for the directory.
+type Create struct{ Make }
+
+// Created is what a Create returns. There is no lease if the inode existed.
+type Created struct {
+	Made
+	Dir Attr // the directory as it is now
+}
+
+func (r *Created) Wire(c *wire.Coder) {
+	r.Made.Wire(c)
+	r.Dir.Wire(c)
+}
+
+// MakeUnnamed creates a file without a name, as open with O_TMPFILE does. It needs write permission
+// on the directory, from which the file inherits its group and ACL. The file is like one that was
+// removed while open: it counts for its owner and the filesystem but for no directory, and it is
+// freed when the session announces it closed, or ends.
+type MakeUnnamed struct {
+	Caller
+	Dir         Ino
+	Mode, Umask uint16 // see [Make]
+}
+
+func (x *MakeUnnamed) Wire(c *wire.Coder) {
+	x.Caller.Wire(c)
+	wire.Uvarint(c, &x.Dir)
+	wire.Upto(c, &x.Mode, ModeAll)
+	wire.Upto(c, &x.Umask, ModePerm)
+}
+
+// LinkUnnamed is a [Link] that can also give a file of [MakeUnnamed] its first name. The caller's
+// kernel enforces O_EXCL.
+type LinkUnnamed struct{ Link }
+
+// MakeUnnamed creates a file without a name.
+func (c *Client) MakeUnnamed(ctx context.Context, x *MakeUnnamed) (*Attr, error) {
+	var a Attr
+	return &a, c.Do(ctx, x.Dir, OpMakeUnnamed, x, &a)
+}
+
+// LinkUnnamed gives a name to a file that may have none.
+func (c *Client) LinkUnnamed(ctx context.Context, x *Link) (*Attr, error) {
+	var a Attr
+	return &a, c.Do(ctx, x.Dir, OpLinkUnnamed, &LinkUnnamed{*x}, &a)
 }

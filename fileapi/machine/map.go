@@ -1,6 +1,8 @@
 package machine
 
 import (
+	"context"
+
 	"github.com/cairn-storage/cairn/internal/wire"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -33,11 +35,11 @@ type Extent struct {
 	Data []byte
 }
 
-func (m *Map) wire(c *wire.Coder) {
+func (m *Map) Wire(c *wire.Coder) {
 	wire.Uvarint(c, &m.Size)
 	wire.Uvarint(c, &m.Data)
 	wire.Uvarint(c, &m.Next)
-	wire.List(c, &m.Chunks, stepChunks, func(k *ChunkMap) {
+	wire.List(c, &m.Chunks, StepChunks, func(k *ChunkMap) {
 		wire.Uvarint(c, &k.Chunk)
 		wire.Uvarint(c, &k.Version)
 		k.wireExtents(c)
@@ -79,159 +81,75 @@ func (k *ChunkMap) wireExtents(c *wire.Coder) {
 	})
 }
 
-// askMap asks for a Map. It needs no permission: the file was opened.
-type askMap struct {
+// AskMap asks for a Map. It needs no permission: the file was opened.
+type AskMap struct {
 	Ino Ino
 	Off uint64
 	Len uint64
 }
 
-func (x *askMap) wire(c *wire.Coder) {
+func (x *AskMap) Wire(c *wire.Coder) {
 	wire.Uvarint(c, &x.Ino)
 	wire.Uvarint(c, &x.Off)
 	wire.Uvarint(c, &x.Len)
 }
 
-func (x *askMap) read(v view) (wirer, error) {
-	r, err := v.inode(x.Ino)
-	if err != nil {
-		return nil, err
-	}
-	end := min(x.Off+x.Len, r.Size)
-	out := &Map{Size: r.Size, Data: r.Data, Next: x.Off + x.Len}
-	if x.Off >= end {
-		return out, nil
-	}
-	chunks, more, err := v.chunks(r, uint32(x.Off/ChunkSize), uint32((end-1)/ChunkSize), stepChunks)
-	if more {
-		out.Next = uint64(chunks[len(chunks)-1]+1) * ChunkSize
-	}
-	size := 0
-	for _, no := range chunks {
-		if size > pageBytes {
-			out.Next = uint64(no) * ChunkSize
-			break
-		}
-		k, n, err := v.chunkMap(x.Ino, no, x.Off, end)
-		if err != nil {
-			return nil, err
-		}
-		if size += n; len(k.Extents) > 0 {
-			out.Chunks = append(out.Chunks, k)
-		}
-	}
-	return out, err
-}
-
-// chunkMap returns the extents of a chunk that have something of [from, to), and
-// about how many bytes a reply with them takes.
-func (v view) chunkMap(n Ino, no uint32, from, to uint64) (k ChunkMap, size int, err error) {
-	r, err := load[chunkRec](v, colChunk, n, be32(no), "chunk row")
-	if err != nil || r == nil {
-		return k, 0, err
-	}
-	base := uint64(no) * ChunkSize
-	k = ChunkMap{Chunk: no, Version: r.version}
-	for _, e := range r.extents {
-		if base+uint64(e.end()) <= from || base+uint64(e.off) >= to {
-			continue
-		}
-		x := Extent{Off: base + uint64(e.off), Len: e.len, Blob: e.src.ref, At: e.at}
-		if e.src.inline() {
-			b, err := v.bytes(n, no, e.src)
-			if err != nil {
-				return k, 0, err
-			}
-			if x.Data = b; e.src.extra == 0 {
-				x.Data, x.At = b[e.at:][:e.len], 0
-			}
-		}
-		k.Extents = append(k.Extents, x)
-		size += 32 + len(x.Data)
-	}
-	return k, size, nil
-}
-
-// askSeek looks for the next data, or the next hole, as lseek does.
-type askSeek struct {
+// AskSeek looks for the next data, or the next hole, as lseek does.
+type AskSeek struct {
 	Ino  Ino
 	Off  uint64
 	Hole bool
 }
 
-func (x *askSeek) wire(c *wire.Coder) {
+func (x *AskSeek) Wire(c *wire.Coder) {
 	wire.Uvarint(c, &x.Ino)
 	wire.Uvarint(c, &x.Off)
 	c.Bool(&x.Hole)
 }
 
-// found is where something is, or, with more, how far was looked.
-type found struct {
+// Found is where something is, or, with more, how far was looked.
+type Found struct {
 	Off  uint64
 	More bool
 }
 
-func (f *found) wire(c *wire.Coder) {
+func (f *Found) Wire(c *wire.Coder) {
 	wire.Uvarint(c, &f.Off)
 	c.Bool(&f.More)
 }
 
-func (x *askSeek) read(v view) (wirer, error) {
-	r, err := v.inode(x.Ino)
-	if err != nil {
-		return nil, err
-	}
-	nothing := refuse(store.KindNotFound, ReasonEnd, "%v from %d on", x.Ino, x.Off)
-	if x.Off >= r.Size {
-		return nil, nothing
-	}
-	at, seen, done := x.Off, 0, false
-	err = v.walk(colChunk, x.Ino, be32(uint32(x.Off/ChunkSize)), func(suffix, value []byte) (bool, error) {
-		if seen++; seen > stepChunks {
-			return true, nil
-		}
-		var k chunkRec
-		if err := decodeRow(value, &k, "chunk row"); err != nil {
-			return true, err
-		}
-		at, done = x.step(at, uint64(suffix32(suffix))*ChunkSize, &k)
-		return done, nil
-	})
-	switch {
-	case err != nil:
-		return nil, err
-	case seen > stepChunks:
-		return &found{at, true}, nil
-	case at >= r.Size || !done && !x.Hole:
-		if x.Hole {
-			return &found{Off: r.Size}, nil
-		}
-		return nil, nothing
-	}
-	return &found{Off: at}, nil
+// MaxFirstMaps is the most files that [Client.FirstMaps] takes.
+const MaxFirstMaps = 64
+
+// AskFirstMaps asks for the maps of the first chunk of several files.
+type AskFirstMaps struct{ Inos []Ino }
+
+func (x *AskFirstMaps) Wire(c *wire.Coder) {
+	wire.List(c, &x.Inos, MaxFirstMaps, func(n *Ino) { wire.Uvarint(c, n) })
 }
 
-// step looks for data, or a hole, from at on in the chunk at base. Without any, it
-// returns where to look on.
-func (x *askSeek) step(at, base uint64, k *chunkRec) (uint64, bool) {
-	if x.Hole && at < base {
-		return at, true
-	}
-	at = max(at, base)
-	for _, e := range k.extents {
-		lo, hi := base+uint64(e.off), base+uint64(e.end())
-		switch {
-		case hi <= at:
-		case x.Hole && lo > at:
-			return at, true
-		case x.Hole:
-			at = hi
-		default:
-			return max(at, lo), true
+type FirstMaps struct{ List []Map }
+
+func (l *FirstMaps) Wire(c *wire.Coder) {
+	wire.List(c, &l.List, MaxFirstMaps, func(m *Map) { m.Wire(c) })
+}
+
+// Bytes returns about how much memory the map takes.
+func (m *Map) Bytes() (n int) {
+	const extentBytes = 96
+	for i := range m.Chunks {
+		for _, e := range m.Chunks[i].Extents {
+			n += extentBytes + len(e.Data)
 		}
 	}
-	if x.Hole && at < base+ChunkSize {
-		return at, true
-	}
-	return max(at, base+ChunkSize), false
+	return n
+}
+
+// FirstMaps is [Client.Map] for the first chunk of several files, none of them in a snapshot. It
+// returns the maps in their order, as many as fit a reply. An older release answers with
+// [store.KindUnknownFormat], and a mount that may not read one of them gets [store.KindDenied].
+func (c *Client) FirstMaps(ctx context.Context, files []Ino) ([]Map, error) {
+	var l FirstMaps
+	err := c.ask(ctx, files[0], QueryFirstMaps, &AskFirstMaps{files}, &l)
+	return l.List, err
 }

@@ -58,19 +58,19 @@ const (
 	ReasonMalformed = wire.ReasonMalformed // [Invalid] a command or query, [Corrupt] a row that does not decode
 )
 
-// refuse makes the error of a command or query; the resource is formatted.
-func refuse(kind store.ErrKind, reason, resource string, args ...any) error {
+// Refuse makes the error of a command or query; the resource is formatted.
+func Refuse(kind store.ErrKind, reason, resource string, args ...any) error {
 	return &store.Error{Kind: kind, Reason: reason, Resource: fmt.Sprintf(resource, args...)}
 }
 
-// hinted adds what to do next.
-func hinted(err error, hint string) error {
+// Hinted adds what to do next.
+func Hinted(err error, hint string) error {
 	err.(*store.Error).Hint = hint
 	return err
 }
 
-// named sets the operation of an error that was made without one.
-func named(op string, err error) error {
+// Named sets the operation of an error that was made without one.
+func Named(op string, err error) error {
 	if e, ok := err.(*store.Error); ok && e.Op == "" {
 		e.Op = op
 	}

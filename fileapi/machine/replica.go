@@ -7,12 +7,6 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// A replica is a filesystem that is to be as another one was when a snapshot of that was
-// taken. Its inodes have the same numbers. Everybody sees it as its own snapshot base has it.
-// Pages of changes go to the present rows, which nobody sees, until they are complete: then one
-// command takes the next snapshot and makes it the base. As colKept lists what came behind the
-// base, an incomplete round can be taken back when the replica is released.
-
 // Replica is a filesystem as a copy of another.
 //
 // Format 1 of its row: u8 format | uvarint of, copied, taken, round, round at | next | u8
@@ -34,116 +28,109 @@ type Replica struct {
 	Trouble string     // why the last attempt failed; empty: it did not
 }
 
-func (r *Replica) wire(c *wire.Coder) {
+func (r *Replica) Wire(c *wire.Coder) {
 	wire.Uvarint(c, &r.Of)
 	wire.Uvarint(c, &r.Copied)
 	wire.Uvarint(c, &r.Taken)
 	wire.Uvarint(c, &r.Round)
 	wire.Uvarint(c, &r.RoundAt)
-	c.Bytes(&r.Next, maxText)
+	c.Bytes(&r.Next, MaxText)
 	c.Bool(&r.Complete)
 	wire.Uvarint(c, &r.Bytes)
 	c.Bool(&r.Releases)
 	wire.Uvarint(c, &r.Worker)
 	wire.Uvarint(c, &r.Until)
-	c.Str(&r.Trouble, maxText)
-}
-
-// replica returns the row of a replica, nil if the filesystem is none.
-func (v view) replica() (*Replica, error) {
-	return load[Replica](v, colReplica, Root, nil, "replica row")
-}
-
-// admit refuses commands that would change what a replica shows. The others see the rows as
-// everybody does.
-func (c *change) admit(x command) error {
-	s, err := c.snapshots()
-	if err != nil || !s.replica {
-		return err
-	}
-	switch x.(type) {
-	case *Attend, *Receive, *Reveal, *Release, *MakeReplica:
-	case *ClaimCompaction, *indexBlobs, *DropCandidates, *Relocate, *Discard: // they change no file
-	case *OpenSession, *Renew, *KeepAlive, *Protect, *touch, *Report, *CloseSession, *Announce, *SetLock, *Lease, *Yield, *Format, *SetUserLimit, *DeleteSnapshot, *Spend, *reap, *sweep:
-		c.view = c.as(s.base)
-	default:
-		return hinted(refuse(store.KindDenied, ReasonReadOnly, "a replica of another filesystem"),
-			"end its replication first: `cairn fs replicate NAME --end`")
-	}
-	return nil
+	c.Str(&r.Trouble, MaxText)
 }
 
 // MakeReplica makes an empty filesystem a replica. It may be repeated.
 type MakeReplica struct{ Of store.NS }
 
-func (x *MakeReplica) wire(c *wire.Coder) { wire.Uvarint(c, &x.Of) }
+func (x *MakeReplica) Wire(c *wire.Coder) { wire.Uvarint(c, &x.Of) }
 
-func (x *MakeReplica) apply(c *change) (wirer, error) {
-	s, err := c.snapshots()
-	if err != nil {
-		return nil, err
-	}
-	if s.replica {
-		r, err := c.replica()
-		if err == nil && (r.Of != x.Of || r.Releases) {
-			err = hinted(refuse(store.KindConflict, ReasonReplica, "a replica"), "end its replication first")
-		}
-		return nil, err
-	}
-	if err := c.undivide(); err != nil {
-		return nil, err
-	}
-	if err := c.blank(s); err != nil {
-		return nil, err
-	}
-	first, err := c.takeSnapshot("")
-	if err != nil {
-		return nil, err
-	}
-	s.base, s.replica = first.ID, true
-	c.put(colReplica, Root, nil, &Replica{Of: x.Of})
-	return nil, nil
-}
+type AskReplica struct{}
 
-// blank checks that nobody would miss anything if the filesystem was another one.
-func (c *change) blank(s *newestRec) error {
-	root, err := c.inode(Root)
-	if err != nil {
-		return err
-	}
-	f, err := c.filesystem()
-	switch {
-	case err != nil:
-		return err
-	case s.base != 0:
-		return hinted(refuse(store.KindConflict, ReasonReplica, "a filesystem that is replicated itself"), "choose another one")
-	case root.Size > 0 || root.below != Usage{} || f.block != uint64(Root>>blockBits) || root.next != Root+1 || root.flags&flagXattr != 0:
-		return hinted(refuse(store.KindNotEmpty, ReasonNotEmpty, "filesystem"), "a replica begins as a new filesystem; choose a name that none has")
-	}
-	return c.eachSession(0, func(_ SessionID, r *sessionRec) (bool, error) {
-		return true, hinted(refuse(store.KindConflict, ReasonMounted, "mounted on %q", r.Host), "unmount it, and try again in half a minute")
-	})
-}
-
-type askReplica struct{}
-
-func (*askReplica) wire(*wire.Coder) {}
-
-func (*askReplica) read(v view) (wirer, error) {
-	r, err := v.replica()
-	if r == nil {
-		r = &Replica{}
-	}
-	return r, err
-}
+func (*AskReplica) Wire(*wire.Coder) {}
 
 // Replica returns what the filesystem is a copy of, and how far that is.
 func (c *Client) Replica(ctx context.Context) (*Replica, error) {
 	var r Replica
-	return &r, c.ask(ctx, Root, queryReplica, &askReplica{}, &r)
+	return &r, c.ask(ctx, Root, QueryReplica, &AskReplica{}, &r)
 }
 
 // MakeReplica makes the filesystem a replica.
 func (c *Client) MakeReplica(ctx context.Context, x *MakeReplica) error {
-	return c.do(ctx, Root, opMakeReplica, x, nil)
+	return c.Do(ctx, Root, OpMakeReplica, x, nil)
+}
+
+// Follow begins or ends that. It may be repeated.
+type Follow struct{ Stop bool }
+
+func (x *Follow) Wire(c *wire.Coder) { c.Bool(&x.Stop) }
+
+// Next returns the snapshot that is to be copied behind one, and takes it if there is none: who
+// asks again gets the same.
+type Next struct{ Copied SnapshotID } // 0: none
+
+func (x *Next) Wire(c *wire.Coder) { wire.Uvarint(c, &x.Copied) }
+
+// Follow has the filesystem's changes listed.
+func (c *Client) Follow(ctx context.Context, x *Follow) error {
+	return c.Do(ctx, Root, OpFollow, x, nil)
+}
+
+// Next returns what is to be copied.
+func (c *Client) Next(ctx context.Context, x *Next) (*Snapshot, error) {
+	var s Snapshot
+	return &s, c.Do(ctx, Root, OpNext, x, &s)
+}
+
+// Release takes a step in making a replica a filesystem of its own, as it was last seen: what
+// came of an incomplete round is taken back first, while everybody sees the base still.
+type Release struct{}
+
+func (*Release) Wire(*wire.Coder) {}
+
+// Released is what a step of Release returns.
+type Released struct{ More bool }
+
+func (r *Released) Wire(c *wire.Coder) { c.Bool(&r.More) }
+
+// Release makes the filesystem one of its own. It may be broken off and begun again, and
+// several may do it.
+func (c *Client) Release(ctx context.Context) error {
+	for {
+		var r Released
+		if err := c.Do(ctx, Root, OpRelease, &Release{}, &r); err != nil || !r.More {
+			return err
+		}
+	}
+}
+
+// Left is about how much a replica lacks: rows that have changed, and the data of chunks among
+// them.
+type Left struct {
+	Rows  uint64 // 65536: or more, which were not counted
+	Bytes uint64
+}
+
+func (l *Left) Wire(c *wire.Coder) {
+	wire.Uvarint(c, &l.Rows)
+	wire.Uvarint(c, &l.Bytes)
+}
+
+// AskLeft counts the changes from a place in the index on.
+type AskLeft struct{ From []byte }
+
+func (x *AskLeft) Wire(c *wire.Coder) { c.Bytes(&x.From, MaxText) }
+
+// Left counts what a replica lacks of this filesystem, once it has been copied for the first
+// time.
+func (c *Client) Left(ctx context.Context, r *Replica) (*Left, error) {
+	from := r.Next
+	if len(from) == 0 {
+		from = BE64(uint64(r.Copied))
+	}
+	var l Left
+	return &l, c.ask(ctx, Root, QueryLeft, &AskLeft{from}, &l)
 }

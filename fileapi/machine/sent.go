@@ -10,57 +10,57 @@ import (
 // Sent is a command or query as a client sent it that is not trusted. Whoever passes it on
 // asks what it is about, and says in whose name it is done.
 type Sent struct {
-	op   opcode
-	body wirer
+	op   Opcode
+	Body Wirer
 }
 
 // ReadCommand reads a command.
 func ReadCommand(b []byte) (*Sent, error) {
-	c, op := open(b)
-	_, x, err := commands.Read(c, op)
+	c, op := OpenMessage(b)
+	_, x, err := Commands.Read(c, op)
 	return &Sent{op, x}, err
 }
 
 // ReadQuery reads a query.
 func ReadQuery(b []byte) (*Sent, error) {
-	c, op := open(b)
-	_, x, err := queries.Read(c, op)
+	c, op := OpenMessage(b)
+	_, x, err := Queries.Read(c, op)
 	return &Sent{op, x}, err
 }
 
 // Bytes returns the command or query as it is now.
-func (s *Sent) Bytes() []byte { return message(s.op, s.body) }
+func (s *Sent) Bytes() []byte { return Message(s.op, s.Body) }
 
 // Callers returns all who are said to ask, to be changed.
 func (s *Sent) Callers() []*Caller {
-	switch x := s.body.(type) {
+	switch x := s.Body.(type) {
 	case *WriteAttr:
 		return []*Caller{&x.Write.Caller, &x.Then.Caller}
 	case *Batch:
 		who := make([]*Caller, len(x.Parts))
 		for i := range x.Parts {
-			who[i] = x.Parts[i].Command.caller()
+			who[i] = x.Parts[i].Command.Sender()
 		}
 		return who
 	case *Commit:
-		return (&Sent{opBatch, &x.Batch}).Callers()
-	case called:
-		return []*Caller{x.caller()}
+		return (&Sent{OpBatch, &x.Batch}).Callers()
+	case Called:
+		return []*Caller{x.Sender()}
 	}
 	return nil
 }
 
 // Open returns the session that is to be opened, to be changed; nil for all else.
 func (s *Sent) Open() *OpenSession {
-	x, _ := s.body.(*OpenSession)
+	x, _ := s.Body.(*OpenSession)
 	return x
 }
 
 // Session returns the session that the command or query is of; 0: of none.
 func (s *Sent) Session() SessionID {
-	switch x := s.body.(type) {
-	case called:
-		return x.caller().Session
+	switch x := s.Body.(type) {
+	case Called:
+		return x.Sender().Session
 	case *Renew:
 		return x.Session
 	case *KeepAlive:
@@ -85,22 +85,22 @@ func (s *Sent) Session() SessionID {
 		return x.Session
 	case *ReserveIn:
 		return x.Session
-	case *askEntries:
+	case *AskEntries:
 		return x.Session
-	case *askNotices:
+	case *AskNotices:
 		return x.Session
-	case *awaitNotices:
+	case *AwaitNotices:
 		return x.Session
-	case *awaitLong:
+	case *AwaitLong:
 		return x.Session
-	case *askLock:
+	case *AskLock:
 		return x.Lock.Session
 	}
 	return 0
 }
 
 // Grows reports whether the command can add to the data of files.
-func (s *Sent) Grows() bool { return grows(s.body) }
+func (s *Sent) Grows() bool { return grows(s.Body) }
 
 func grows(command any) bool {
 	switch x := command.(type) {
@@ -120,7 +120,7 @@ func grows(command any) bool {
 
 // Borrows reports whether the command asks for directories to be lent.
 func (s *Sent) Borrows() bool {
-	x, ok := s.body.(*Lease)
+	x, ok := s.Body.(*Lease)
 	return ok && x.Write
 }
 
@@ -141,8 +141,8 @@ func (s *Sent) Uses() (uses []Use, changes bool, err error) {
 		}
 		return uses
 	}
-	switch x := s.body.(type) {
-	case *OpenSession, *Renew, *KeepAlive, *Protect, *Report, *CloseSession, *reap, *Yield, *askNotices, *awaitNotices, *awaitLong, *askStatus, *askUpgraded:
+	switch x := s.Body.(type) {
+	case *OpenSession, *Renew, *KeepAlive, *Protect, *Report, *CloseSession, *Reap, *Yield, *AskNotices, *AwaitNotices, *AwaitLong, *AskStatus, *AskUpgraded:
 		return nil, false, nil
 	case *Announce:
 		return of(0, x.Open...), false, nil
@@ -155,7 +155,7 @@ func (s *Sent) Uses() (uses []Use, changes bool, err error) {
 			return nil, false, wholeOnly()
 		}
 		return of(0, x.Inos...), false, nil
-	case *reclaim:
+	case *Reclaim:
 		return of(0, x.Ino), false, nil
 
 	case *Make:
@@ -196,42 +196,42 @@ func (s *Sent) Uses() (uses []Use, changes bool, err error) {
 		of(MayRead, x.From)
 		return of(MayWrite, x.To), true, nil
 
-	case *askLookup:
+	case *AskLookup:
 		return of(0, x.Dir), false, nil
-	case *askAttr:
+	case *AskAttr:
 		return of(0, x.Ino), false, nil
-	case *askXattrs:
+	case *AskXattrs:
 		return of(0, x.Ino), false, nil
-	case *askLock:
+	case *AskLock:
 		return of(0, x.Ino), false, nil
-	case *askSpaceAt:
+	case *AskSpaceAt:
 		return of(0, x.Dir, x.Top), false, nil
-	case *askSpace:
+	case *AskSpace:
 		return of(0, x.Dir), false, nil
-	case *askEntries:
+	case *AskEntries:
 		return of(MayRead, x.Dir), false, nil
-	case *askMap:
+	case *AskMap:
 		return of(MayRead, x.Ino), false, nil
-	case *askFirstMaps:
+	case *AskFirstMaps:
 		return of(MayRead, x.Inos...), false, nil
-	case *askSeek:
+	case *AskSeek:
 		return of(MayRead, x.Ino), false, nil
 	}
 	return nil, false, wholeOnly()
 }
 
 func wholeOnly() error {
-	return hinted(refuse(store.KindDenied, ReasonAccess, "the filesystem"), "mount all of it, without an access point")
+	return Hinted(Refuse(store.KindDenied, ReasonAccess, "the filesystem"), "mount all of it, without an access point")
 }
 
 // Blobs returns the blobs that the reply to a query names.
 func (s *Sent) Blobs(reply []byte) (blobs []store.BlobID, err error) {
-	var maps firstMaps
-	switch s.body.(type) {
-	case *askMap:
+	var maps FirstMaps
+	switch s.Body.(type) {
+	case *AskMap:
 		maps.List = make([]Map, 1)
 		err = decode(reply, &maps.List[0], store.KindInternal, "reply")
-	case *askFirstMaps:
+	case *AskFirstMaps:
 		err = decode(reply, &maps, store.KindInternal, "reply")
 	}
 	if err != nil {
@@ -252,104 +252,18 @@ func (s *Sent) Blobs(reply []byte) (blobs []store.BlobID, err error) {
 // Below are inodes, as they are.
 type Below struct{ List []Attr }
 
-func (b *Below) wire(c *wire.Coder) {
-	wire.List(c, &b.List, MaxPage, func(a *Attr) { a.wire(c) })
+func (b *Below) Wire(c *wire.Coder) {
+	wire.List(c, &b.List, MaxPage, func(a *Attr) { a.Wire(c) })
 }
 
-// askBelow asks for inodes if all are below a directory, or are it. Those that are gone are left
+// AskBelow asks for inodes if all are below a directory, or are it. Those that are gone are left
 // out.
-type askBelow struct {
+type AskBelow struct {
 	Dir  Ino
 	Inos []Ino
 }
 
-func (x *askBelow) wire(c *wire.Coder) {
+func (x *AskBelow) Wire(c *wire.Coder) {
 	wire.Uvarint(c, &x.Dir)
 	wire.List(c, &x.Inos, MaxPage, func(n *Ino) { wire.Uvarint(c, n) })
-}
-
-func (x *askBelow) read(v view) (wirer, error) {
-	out := &Below{}
-	for _, n := range x.Inos {
-		a, ok, err := v.attrBelow(n, x.Dir)
-		if store.ReasonOf(err) == ReasonStale {
-			continue
-		}
-		if err == nil && !ok {
-			err = refuse(store.KindDenied, ReasonAccess, "%v", n)
-		}
-		if err != nil {
-			return nil, err
-		}
-		out.List = append(out.List, *a)
-	}
-	return out, nil
-}
-
-// attrBelow returns an inode, and whether it is below a directory. One of a snapshot must have
-// been there then.
-func (v view) attrBelow(n, dir Ino) (*Attr, bool, error) {
-	if !n.Past() {
-		r, err := v.inode(n)
-		if err != nil {
-			return nil, false, err
-		}
-		ok, err := v.below(r, dir)
-		return &r.Attr, ok, err
-	}
-	if n&listBit != 0 {
-		a, ok, err := v.attrBelow(n&^(pastBit|listBit), dir)
-		if err == nil {
-			a.Ino = n
-		}
-		return a, ok, err
-	}
-	e, was, err := v.era(n)
-	if err != nil {
-		return nil, false, err
-	}
-	a, ok, err := v.as(e.id).attrBelow(was, dir)
-	if err == nil {
-		e.attr(a)
-	}
-	return a, ok, err
-}
-
-// below reports whether an inode is a directory or has a name below it. What has no name any
-// more is where it was made.
-func (v view) below(r *inodeRec, dir Ino) (ok bool, err error) {
-	switch {
-	case dir == Root:
-		return true, nil
-	case r.Type == TypeDir:
-		return v.dirBelow(r.Ino, dir)
-	case r.Links == 0:
-		return v.dirBelow(r.Ino.Home(), dir)
-	}
-	if ok, err = v.dirBelow(r.Parent, dir); ok || err != nil || r.Links == 1 {
-		return ok, err
-	}
-	err = v.walk(colParent, r.Ino, nil, func(suffix, _ []byte) (bool, error) {
-		var err error
-		ok, err = v.dirBelow(inoOf(suffix), dir)
-		return ok, err
-	})
-	return ok, err
-}
-
-func (v view) dirBelow(at, dir Ino) (bool, error) {
-	for at != dir && at != Root {
-		r, err := v.inode(at)
-		if store.ReasonOf(err) == ReasonStale {
-			return false, nil
-		}
-		if err != nil {
-			return false, err
-		}
-		if r.Links == 0 { // and so its parent is said to be the root
-			return false, nil
-		}
-		at = r.Parent
-	}
-	return at == dir, nil
 }

@@ -1,6 +1,8 @@
 package machine
 
 import (
+	"context"
+
 	"github.com/cairn-storage/cairn/internal/wire"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -8,84 +10,6 @@ import (
 // SessionID numbers a session: a mount, or another client. It is never reused, so
 // it is the client's epoch too.
 type SessionID uint64
-
-// sessionRec is a session.
-//
-// Format 1: u8 format | host | peer | uvarint lease ms | uvarint opened, renewed,
-// announced, wanted, ms | u8 flags | if it has reported: its health | if it rests: uvarint ms.
-type sessionRec struct {
-	Host      string // where the client runs, for people
-	Peer      string // its process, as [store.Peers] names it
-	Lease     uint32 // how long it may be silent, in milliseconds
-	opened    store.Time
-	renewed   store.Time
-	announced store.Time // see Renew
-	wanted    store.Time // when somebody first wanted what it holds, in its silence
-	over      bool
-	health    Health // of the last Report
-	rest      uint32 // how much longer than Lease it may be silent now; see KeepAlive
-	protected bool   // see Protect
-}
-
-// The flags of a session's row.
-const (
-	flagEnded     = 1
-	flagReported  = 2
-	flagResting   = 4
-	flagProtected = 8 // cluster version 4
-)
-
-func (r *sessionRec) wire(c *wire.Coder) {
-	c.Str(&r.Host, maxText)
-	c.Str(&r.Peer, maxText)
-	wire.Uvarint(c, &r.Lease)
-	for _, t := range []*store.Time{&r.opened, &r.renewed, &r.announced, &r.wanted} {
-		wire.Uvarint(c, t)
-	}
-	flags := uint8(0)
-	if r.over {
-		flags = flagEnded
-	}
-	if r.health != (Health{}) {
-		flags |= flagReported
-	}
-	if r.rest != 0 {
-		flags |= flagResting
-	}
-	if r.protected {
-		flags |= flagProtected
-	}
-	wire.Enum(c, &flags, flagEnded|flagReported|flagResting|flagProtected)
-	r.protected = flags&flagProtected != 0
-	r.over = flags&flagEnded != 0
-	if flags&flagReported != 0 {
-		r.health.wire(c)
-	}
-	if flags&flagResting != 0 {
-		wire.Uvarint(c, &r.rest)
-	}
-}
-
-func (v view) session(id SessionID) (*sessionRec, error) {
-	return load[sessionRec](v, colSession, Root, be64(uint64(id)), "session row")
-}
-
-func (c *change) putSession(id SessionID, r *sessionRec) {
-	c.put(colSession, Root, be64(uint64(id)), r)
-}
-
-func sessionOver(id SessionID) error {
-	return hinted(refuse(store.KindPrecondition, ReasonSession, "session %d", id), "it was silent for too long, or closed; open another")
-}
-
-// live returns a session that is not over.
-func (v view) live(id SessionID) (*sessionRec, error) {
-	r, err := v.session(id)
-	if err == nil && (r == nil || r.over || v.retiredSession(id)) {
-		err = sessionOver(id)
-	}
-	return r, err
-}
 
 // OpenSession begins a session. The lease runs from each Renew on; a client whose
 // own clock says that it has run out stops using what it has cached.
@@ -95,9 +19,9 @@ type OpenSession struct {
 	Lease uint32 // milliseconds, MinLease to MaxLease
 }
 
-func (x *OpenSession) wire(c *wire.Coder) {
-	c.Str(&x.Host, maxText)
-	c.Str(&x.Peer, maxText)
+func (x *OpenSession) Wire(c *wire.Coder) {
+	c.Str(&x.Host, MaxText)
+	c.Str(&x.Peer, MaxText)
 	wire.Uvarint(c, &x.Lease)
 }
 
@@ -107,24 +31,9 @@ type Opened struct {
 	Now     store.Time
 }
 
-func (o *Opened) wire(c *wire.Coder) {
+func (o *Opened) Wire(c *wire.Coder) {
 	wire.Uvarint(c, &o.Session)
 	wire.Uvarint(c, &o.Now)
-}
-
-func (x *OpenSession) apply(c *change) (wirer, error) {
-	if x.Lease < MinLease || x.Lease > MaxLease {
-		return nil, refuse(store.KindInvalid, ReasonArgument, "a lease of %d ms", x.Lease)
-	}
-	f, err := c.filesystem()
-	if err != nil {
-		return nil, err
-	}
-	f.session++
-	f.sessions++
-	f.changed = true
-	c.putSession(f.session, &sessionRec{Host: x.Host, Peer: x.Peer, Lease: x.Lease, opened: c.at, renewed: c.at, announced: c.at})
-	return &Opened{f.session, c.at}, nil
 }
 
 // Renew extends a session's lease, and says which of its files stay open.
@@ -135,7 +44,7 @@ type Renew struct {
 	Announced store.Time
 }
 
-func (x *Renew) wire(c *wire.Coder) {
+func (x *Renew) Wire(c *wire.Coder) {
 	wire.Uvarint(c, &x.Session)
 	wire.Uvarint(c, &x.Announced)
 }
@@ -147,126 +56,16 @@ type Renewed struct {
 	Reap bool
 }
 
-func (r *Renewed) wire(c *wire.Coder) {
+func (r *Renewed) Wire(c *wire.Coder) {
 	wire.Uvarint(c, &r.Now)
 	c.Bool(&r.Reap)
-}
-
-// renew returns the session's record, which is stored with what the caller changes of it.
-func (x *Renew) renew(c *change) (*sessionRec, *fsRec, error) {
-	r, err := c.live(x.Session)
-	if err != nil {
-		return nil, nil, err
-	}
-	r.rewind(c.at)
-	r.renewed, r.wanted, r.rest = c.at, 0, 0
-	r.announced = max(r.announced, min(x.Announced, c.at))
-	c.putSession(x.Session, r)
-	f, err := c.filesystem()
-	return r, f, err
-}
-
-func (x *Renew) apply(c *change) (wirer, error) {
-	_, f, err := x.renew(c)
-	if err != nil {
-		return nil, err
-	}
-	return &Renewed{c.at, c.at >= f.reaped+reapEvery}, nil
 }
 
 // CloseSession ends a session. What it held goes with [Client.Reap]; its locks and
 // leases count for nothing from now on.
 type CloseSession struct{ Session SessionID }
 
-func (x *CloseSession) wire(c *wire.Coder) { wire.Uvarint(c, &x.Session) }
-
-func (x *CloseSession) apply(c *change) (wirer, error) {
-	r, err := c.live(x.Session)
-	if err != nil {
-		return nil, err
-	}
-	r.protected = false // it has nothing open
-	return nil, c.end(x.Session, r)
-}
-
-// end ends a session, and so fences all that it still sends.
-func (c *change) end(id SessionID, r *sessionRec) error {
-	f, err := c.filesystem()
-	if err != nil {
-		return err
-	}
-	f.sessions--
-	f.lingering = f.lingering || r.protected
-	f.changed = true
-	r.over = true
-	c.putSession(id, r)
-	return nil
-}
-
-// holder returns a session that has what a command wants. Who asks again gets the
-// same record. It is nil if the session is long over.
-func (c *change) holder(id SessionID) (*sessionRec, error) {
-	for _, h := range c.holders {
-		if h.id == id {
-			return h.rec, nil
-		}
-	}
-	r, err := c.session(id)
-	if err == nil {
-		c.holders = append(c.holders, holder{id, r})
-	}
-	return r, err
-}
-
-// press reports whether a session that has what somebody wants is over.
-func (c *change) press(id SessionID) (over bool, err error) {
-	r, err := c.holder(id)
-	if err != nil || r == nil || r.over {
-		return err == nil, err
-	}
-	return c.pressed(id, r)
-}
-
-// pressed ends a session whose lease has run out, after a third of the lease in
-// which it could have renewed it: all leases run out when the group was away.
-func (c *change) pressed(id SessionID, r *sessionRec) (over bool, err error) {
-	at := c.sessionTime()
-	if !r.over && r.rewind(at) {
-		c.putSession(id, r)
-	}
-	switch {
-	case r.over:
-		return true, nil
-	case at < r.renewed+store.Time(r.Lease+r.rest):
-		return false, nil
-	case r.wanted == 0:
-		r.wanted = at
-		c.putSession(id, r)
-		return false, nil
-	case at < r.wanted+store.Time(r.Lease/3):
-		return false, nil
-	}
-	if r.protected {
-		r.wanted = at // it lingers from now on
-	}
-	return true, c.end(id, r)
-}
-
-// rewind starts the lease anew if group time was rewound after its last renewal, and
-// reports whether it did. What the session announced before says nothing about now.
-func (r *sessionRec) rewind(at store.Time) bool {
-	if r.renewed <= at {
-		return false
-	}
-	r.renewed, r.wanted, r.announced = at, 0, 0
-	return true
-}
-
-// isOver reports whether a session is over.
-func (v view) isOver(id SessionID) (bool, error) {
-	r, err := loadShared[sessionRec](v, colSession, be64(uint64(id)), "session row")
-	return r == nil || r.over, err
-}
+func (x *CloseSession) Wire(c *wire.Coder) { wire.Uvarint(c, &x.Session) }
 
 // Session is a session as people see it.
 type Session struct {
@@ -282,46 +81,139 @@ type Session struct {
 // Sessions are the sessions that are not over.
 type Sessions struct{ List []Session }
 
-func (l *Sessions) wire(c *wire.Coder) {
+func (l *Sessions) Wire(c *wire.Coder) {
 	wire.List(c, &l.List, MaxPage, func(s *Session) {
 		wire.Uvarint(c, &s.ID)
-		c.Str(&s.Host, maxText)
-		c.Str(&s.Peer, maxText)
+		c.Str(&s.Host, MaxText)
+		c.Str(&s.Peer, MaxText)
 		wire.Uvarint(c, &s.Lease)
 		wire.Uvarint(c, &s.Opened)
 		wire.Uvarint(c, &s.Renewed)
-		s.Health.wire(c)
+		s.Health.Wire(c)
 	})
 }
 
-// askSessions lists sessions behind one.
-type askSessions struct {
+// AskSessions lists sessions behind one.
+type AskSessions struct {
 	After SessionID
 	Max   uint32
 }
 
-func (x *askSessions) wire(c *wire.Coder) {
+func (x *AskSessions) Wire(c *wire.Coder) {
 	wire.Uvarint(c, &x.After)
 	wire.Upto(c, &x.Max, MaxPage)
 }
 
-func (x *askSessions) read(v view) (wirer, error) {
-	out := &Sessions{}
-	return out, v.eachSession(x.After+1, func(id SessionID, r *sessionRec) (bool, error) {
-		if !r.over {
-			out.List = append(out.List, Session{id, r.Host, r.Peer, r.Lease + r.rest, r.opened, r.renewed, r.health})
-		}
-		return len(out.List) == int(x.Max), nil
-	})
+// Touch starts a session's lease anew. Unlike a renewal it needs only the session's row, which other ranges
+// lock only when the session is overdue. It needs cluster version 4.
+type Touch struct{ Session SessionID }
+
+func (x *Touch) Wire(c *wire.Coder) { wire.Uvarint(c, &x.Session) }
+
+func (x *Renew) Renews() SessionID    { return x.Session }
+func (x *Announce) Renews() SessionID { return x.Session }
+
+// KeepAlive is [Renew] at a cost that does not grow with the number of sessions: one of them at a time is asked
+// to reap, and idle ones may rest. Files that were removed then keep their space for two rests longer.
+type KeepAlive struct {
+	Renew
+	// Idle says that the session holds no lock and no lease. It is renewed again as soon as it wants one.
+	Idle bool
 }
 
-// eachSession calls f for the sessions from one on.
-func (v view) eachSession(from SessionID, f func(SessionID, *sessionRec) (stop bool, err error)) error {
-	return v.walk(colSession, Root, be64(uint64(from)), func(suffix, value []byte) (bool, error) {
-		r := &sessionRec{}
-		if err := decodeRow(value, r, "session row"); err != nil {
-			return true, err
-		}
-		return f(SessionID(suffix64(suffix, 0)), r)
-	})
+func (x *KeepAlive) Wire(c *wire.Coder) {
+	x.Renew.Wire(c)
+	c.Bool(&x.Idle)
+}
+
+// KeptAlive is what a KeepAlive returns.
+type KeptAlive struct {
+	Renewed
+	// Rest is how much later than usual the next renewal may come, in milliseconds.
+	Rest uint32
+}
+
+func (r *KeptAlive) Wire(c *wire.Coder) {
+	r.Renewed.Wire(c)
+	wire.Uvarint(c, &r.Rest)
+}
+
+// KeepAlive extends a session's lease. It needs cluster version 3.
+func (c *Client) KeepAlive(ctx context.Context, x *KeepAlive) (*KeptAlive, error) {
+	var r KeptAlive
+	return &r, c.Do(ctx, Root, OpKeepAlive, x, &r)
+}
+
+// KeepOpen is how long the files that a protected session may have open are kept after it has
+// expired, in milliseconds.
+const KeepOpen = 10 * 60_000
+
+// Protect is [KeepAlive], and gives the session two guarantees from then on.
+//
+// Only silence ends it. A read lease that it has not returned for the length of its own lease stops
+// being in the way, and a write lease is waited for. The first is safe because the notice stays: a
+// mount trusts its cache only for two thirds of a lease after it has followed all notices.
+//
+// When silence does end it, it lingers for [KeepOpen]. Its locks and leases count for nothing, but
+// no inode goes that it may have open, so the mount can announce them in its next session.
+type Protect struct {
+	KeepAlive
+	// Replaces is the mount's expired session, or 0. The files that are still open have been
+	// announced in the new one, so it need not linger.
+	Replaces SessionID
+}
+
+func (x *Protect) Wire(c *wire.Coder) {
+	x.KeepAlive.Wire(c)
+	wire.Uvarint(c, &x.Replaces)
+}
+
+// Protected is what a Protect returns.
+type Protected struct {
+	KeptAlive
+	Recalled bool // the session has a recall to answer; see [Client.Notices]
+}
+
+func (r *Protected) Wire(c *wire.Coder) {
+	r.KeptAlive.Wire(c)
+	c.Bool(&r.Recalled)
+}
+
+// Protect extends a session's lease. It needs cluster version 4.
+func (c *Client) Protect(ctx context.Context, x *Protect) (*Protected, error) {
+	var r Protected
+	return &r, c.Do(ctx, Root, OpProtect, x, &r)
+}
+
+// Health is how a mount does, as it says itself. It is for people, and nothing depends on it.
+type Health struct {
+	Version   string // of its program
+	Cached    uint64 // bytes of files that it has read ahead
+	Unwritten uint64 // bytes that programs have written, and that are not committed
+	Stalled   uint32 // requests of programs that it has not answered for long
+	Longest   uint32 // for how many seconds it has not answered the oldest of them
+}
+
+func (h *Health) Wire(c *wire.Coder) {
+	c.Str(&h.Version, MaxText)
+	wire.Uvarint(c, &h.Cached)
+	wire.Uvarint(c, &h.Unwritten)
+	wire.Uvarint(c, &h.Stalled)
+	wire.Uvarint(c, &h.Longest)
+}
+
+// Report says how a session does.
+type Report struct {
+	Session SessionID
+	Health
+}
+
+func (x *Report) Wire(c *wire.Coder) {
+	wire.Uvarint(c, &x.Session)
+	x.Health.Wire(c)
+}
+
+// Report says how a session does.
+func (c *Client) Report(ctx context.Context, x *Report) error {
+	return c.Do(ctx, Root, OpReport, x, nil)
 }

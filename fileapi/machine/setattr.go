@@ -18,9 +18,9 @@ const (
 	SetMtime    Set = 1 << 5 // to Mtime
 	SetAtimeNow Set = 1 << 6
 	SetMtimeNow Set = 1 << 7
-	setAll      Set = 1<<8 - 1
+	SetAll      Set = 1<<8 - 1
 
-	setOwners = SetUID | SetGID
+	SetOwners = SetUID | SetGID
 )
 
 // SetAttr is chmod, chown, truncate and utimens, in one or together.
@@ -41,10 +41,10 @@ type SetAttr struct {
 	Mtime  int64
 }
 
-func (x *SetAttr) wire(c *wire.Coder) {
-	x.Caller.wire(c)
+func (x *SetAttr) Wire(c *wire.Coder) {
+	x.Caller.Wire(c)
 	wire.Uvarint(c, &x.Ino)
-	wire.Upto(c, &x.Set, setAll)
+	wire.Upto(c, &x.Set, SetAll)
 	wire.Upto(c, &x.Mode, ModeAll)
 	wire.Uvarint(c, &x.UID)
 	wire.Uvarint(c, &x.GID)
@@ -54,116 +54,47 @@ func (x *SetAttr) wire(c *wire.Coder) {
 	wire.U64(c, &x.Mtime)
 }
 
-func (x *SetAttr) apply(c *change) (wirer, error) {
-	n, err := c.inode(x.Ino)
-	if err != nil {
-		return nil, err
-	}
-	if err := x.check(c, n); err != nil {
-		return nil, err
-	}
-	if x.Set&SetSize != 0 {
-		if err := c.truncate(n, x.Size); err != nil {
-			return nil, err
-		}
-		c.dropPrivileges(n)
-	}
-	if x.Set&setOwners != 0 {
-		x.chown(c, n)
-	}
-	if x.Set&SetMode != 0 {
-		if err := x.chmod(c, n); err != nil {
-			return nil, err
-		}
-	}
-	if err := c.alter(n); err != nil {
-		return nil, err
-	}
-	x.times(&n.Attr, c.now)
-	return &n.Attr, nil
-}
-
 // Expect changes attributes to what x will make of them. It returns false, and changes nothing, if
 // more than attributes decides, or if x will be refused.
 func (x *SetAttr) Expect(a *Attr, now int64) bool {
-	ask, err := x.allowed(a)
+	ask, err := x.Allowed(a)
 	if x.Set&SetSize != 0 || !a.Plain || a.Links == 0 || ask || err != nil {
 		return false
 	}
-	if x.Set&setOwners != 0 {
-		x.owners(a)
+	if x.Set&SetOwners != 0 {
+		x.Owners(a)
 	}
 	if x.Set&SetMode != 0 {
-		x.mode(a)
+		x.NewMode(a)
 	}
 	a.Ctime = now
-	x.times(a, now)
+	x.Times(a, now)
 	return true
 }
 
-// check applies the rules of who may set what.
-func (x *SetAttr) check(c *change, n *inode) error {
-	if x.Set&SetSize != 0 {
-		switch {
-		case n.Type == TypeDir:
-			return refuse(store.KindInvalid, ReasonIsDir, "%v", x.Ino)
-		case n.Type != TypeFile:
-			return refuse(store.KindInvalid, ReasonType, "%v is a %v", x.Ino, n.Type)
-		case x.Size > MaxSize:
-			return refuse(store.KindTooLarge, ReasonSize, "%v to %d bytes", x.Ino, x.Size)
-		}
-		if err := c.may(c.who, &n.inodeRec, MayWrite); err != nil && !x.Opened {
-			return err
-		}
-	}
-	ask, err := x.allowed(&n.Attr)
-	if ask {
-		err = c.may(c.who, &n.inodeRec, MayWrite)
-	}
-	return err
-}
-
-// allowed checks what only the owner may set. If ask is true, so may those who may write.
-func (x *SetAttr) allowed(a *Attr) (ask bool, err error) {
-	if x.super() {
+// Allowed checks what only the owner may set. If ask is true, so may those who may write.
+func (x *SetAttr) Allowed(a *Attr) (ask bool, err error) {
+	if x.Super() {
 		return false, nil
 	}
 	own := x.Caller.UID == a.UID
 	switch {
 	case x.Set&(SetMode|SetAtime|SetMtime) != 0 && !own,
 		x.Set&SetUID != 0 && (!own || x.UID != a.UID),
-		x.Set&SetGID != 0 && (!own || x.GID != a.GID && !x.in(x.GID)):
-		return false, refuse(store.KindDenied, ReasonOwner, "%v for user %d", x.Ino, x.Caller.UID)
+		x.Set&SetGID != 0 && (!own || x.GID != a.GID && !x.In(x.GID)):
+		return false, Refuse(store.KindDenied, ReasonOwner, "%v for user %d", x.Ino, x.Caller.UID)
 	}
 	return x.Set&(SetAtimeNow|SetMtimeNow) != 0 && !own, nil
 }
 
-// chown changes owner and group, and for whom the inode counts.
-func (x *SetAttr) chown(c *change, n *inode) {
-	was := n.UID
-	if x.owners(&n.Attr); n.UID != was && n.counted() {
-		bytes := int64(n.Mapped)
-		c.chargeUser(was, -bytes, -1)
-		c.chargeUser(n.UID, bytes, 1)
-	}
-}
-
-// owners changes owner and group. A file loses its set-id bits, whoever asks.
-func (x *SetAttr) owners(a *Attr) {
-	a.DropSetID(x.caller())
+// Owners changes owner and group. A file loses its set-id bits, whoever asks.
+func (x *SetAttr) Owners(a *Attr) {
+	a.DropSetID(x.Sender())
 	if x.Set&SetUID != 0 {
 		a.UID = x.UID
 	}
 	if x.Set&SetGID != 0 {
 		a.GID = x.GID
-	}
-}
-
-// dropPrivileges takes the set-id bits from a file whose data anybody but the
-// superuser changes.
-func (c *change) dropPrivileges(n *inode) {
-	if !c.who.super() {
-		n.DropSetID(c.who)
 	}
 }
 
@@ -175,35 +106,20 @@ func (a *Attr) DropSetID(who *Caller) {
 		return
 	}
 	a.Mode &^= ModeSetUID
-	if a.Mode&0o010 != 0 || !who.super() && !who.in(a.GID) {
+	if a.Mode&0o010 != 0 || !who.Super() && !who.In(a.GID) {
 		a.Mode &^= ModeSetGID
 	}
 }
 
-// chmod sets the mode, and an ACL's entries with it.
-func (x *SetAttr) chmod(c *change, n *inode) error {
-	x.mode(&n.Attr)
-	if n.flags&flagACL == 0 {
-		return nil
-	}
-	a, err := c.acl(n.Ino, xattrAccess)
-	if err != nil {
-		return err
-	}
-	a.setMode(n.Mode)
-	c.put(colXattr, n.Ino, []byte(xattrAccess), &valueRec{a.format()})
-	return nil
-}
-
-// mode sets the mode. Only members of a group may make programs run as the group.
-func (x *SetAttr) mode(a *Attr) {
+// NewMode sets the mode. Only members of a group may make programs run as the group.
+func (x *SetAttr) NewMode(a *Attr) {
 	a.Mode = x.Mode
-	if !x.super() && !x.in(a.GID) {
+	if !x.Super() && !x.In(a.GID) {
 		a.Mode &^= ModeSetGID
 	}
 }
 
-func (x *SetAttr) times(a *Attr, now int64) {
+func (x *SetAttr) Times(a *Attr, now int64) {
 	switch {
 	case x.Set&SetAtime != 0:
 		a.Atime = x.Atime

@@ -7,53 +7,6 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// snapshotRec is a snapshot, under one of its slots; see past.go.
-//
-// Format 1: u8 format | uvarint number | uvarint slots, which of them | uvarint taken, ms |
-// name | u8 deleted.
-type snapshotRec struct {
-	id      SnapshotID
-	slots   uint32
-	high    uint32 // which slot it is, and the high bits of the inodes under it
-	taken   store.Time
-	name    string // empty: a replication took it, and nobody is told of it
-	deleted bool   // Reap takes its rows away
-}
-
-// listed reports whether people know the snapshot.
-func (r *snapshotRec) listed() bool { return !r.deleted && r.name != "" }
-
-func (r *snapshotRec) wire(c *wire.Coder) {
-	wire.Uvarint(c, &r.id)
-	wire.Uvarint(c, &r.slots)
-	wire.Uvarint(c, &r.high)
-	wire.Uvarint(c, &r.taken)
-	c.Str(&r.name, MaxName)
-	c.Bool(&r.deleted)
-}
-
-// eachSnapshot calls f for the snapshots with their first slots, those deleted too.
-func (v view) eachSnapshot(f func(slot uint32, r *snapshotRec) (stop bool, err error)) error {
-	return v.walk(colSnapshot, Root, nil, func(suffix, value []byte) (bool, error) {
-		r := &snapshotRec{}
-		if err := decodeRow(value, r, "snapshot row"); err != nil || r.high > 0 {
-			return err != nil, err
-		}
-		return f(suffix32(suffix), r)
-	})
-}
-
-// snapshotNamed returns the snapshot that has a name and its first slot, nil if none has.
-func (v view) snapshotNamed(name string) (slot uint32, found *snapshotRec, err error) {
-	err = v.eachSnapshot(func(at uint32, r *snapshotRec) (bool, error) {
-		if r.listed() && r.name == name {
-			slot, found = at, r
-		}
-		return found != nil, nil
-	})
-	return slot, found, err
-}
-
 // Snapshot is the whole filesystem at one moment, between two commands.
 type Snapshot struct {
 	ID    SnapshotID
@@ -62,162 +15,89 @@ type Snapshot struct {
 	Used  Usage // what was in the filesystem
 }
 
-func (s *Snapshot) wire(c *wire.Coder) {
+func (s *Snapshot) Wire(c *wire.Coder) {
 	wire.Uvarint(c, &s.ID)
 	c.Str(&s.Name, MaxName)
 	wire.Uvarint(c, &s.Taken)
-	s.Used.wire(c)
+	s.Used.Wire(c)
 }
 
 // TakeSnapshot takes a snapshot. Its name is as that of a file, and no other has it.
 type TakeSnapshot struct{ Name string }
 
-func (x *TakeSnapshot) wire(c *wire.Coder) { c.Str(&x.Name, maxText) }
-
-func (x *TakeSnapshot) apply(c *change) (wirer, error) {
-	if err := checkName(x.Name); err != nil {
-		return nil, err
-	}
-	if err := c.settleAll(); err != nil {
-		return nil, err
-	}
-	return c.takeSnapshot(x.Name)
-}
-
-func (c *change) takeSnapshot(name string) (*Snapshot, error) {
-	f, err := c.filesystem()
-	if err != nil {
-		return nil, err
-	}
-	count := 0
-	err = c.eachSnapshot(func(_ uint32, r *snapshotRec) (bool, error) {
-		if count++; r.listed() && r.name == name {
-			return true, refuse(store.KindExists, ReasonExists, "snapshot %q", name)
-		}
-		return false, nil
-	})
-	if err != nil {
-		return nil, err
-	}
-	if count >= MaxSnapshots {
-		return nil, tooManySnapshots()
-	}
-	if err := c.postAll(); err != nil {
-		return nil, err
-	}
-	root, err := c.inode(Root)
-	if err != nil {
-		return nil, err
-	}
-	s, err := c.snapshots()
-	if err != nil {
-		return nil, err
-	}
-	c.layout.skipRetiredSnapshots(s)
-	s.last++
-	s.newest = s.last
-	c.put(colNewest, Root, nil, s)
-	r := &snapshotRec{id: s.last, slots: 1, taken: c.at, name: name}
-	first := unnamed(r.id)
-	if name != "" {
-		r.slots = Ino(f.block<<blockBits).high() + 1
-		if first, err = c.freeSlots(s, r.slots); err != nil {
-			return nil, err
-		}
-	}
-	c.putSnapshot(first, r)
-	return &Snapshot{r.id, r.name, r.taken, root.below}, nil
-}
+func (x *TakeSnapshot) Wire(c *wire.Coder) { c.Str(&x.Name, MaxText) }
 
 // DeleteSnapshot deletes a snapshot. What only it held goes with [Client.Reap].
 type DeleteSnapshot struct{ Name string }
 
-func (x *DeleteSnapshot) wire(c *wire.Coder) { c.Str(&x.Name, maxText) }
-
-func (x *DeleteSnapshot) apply(c *change) (wirer, error) {
-	if _, err := c.filesystem(); err != nil {
-		return nil, err
-	}
-	slot, r, err := c.snapshotNamed(x.Name)
-	if err != nil {
-		return nil, err
-	}
-	if r == nil {
-		return nil, noSnapshot(x.Name)
-	}
-	s, err := c.snapshots()
-	if err != nil {
-		return nil, err
-	}
-	if s.newest == r.id {
-		if s.newest, err = c.before(r.id); err != nil {
-			return nil, err
-		}
-		c.put(colNewest, Root, nil, s)
-	}
-	r.deleted = true
-	c.putSnapshot(slot, r)
-	return nil, nil
-}
-
-func tooManySnapshots() error {
-	return hinted(refuse(store.KindTooLarge, ReasonSnapshots, "%d snapshots", MaxSnapshots), "delete one; its place is free in some minutes")
-}
-
-func noSnapshot(name string) error {
-	return hinted(refuse(store.KindNotFound, ReasonName, "snapshot %.80q", name), "see `cairn fs snapshots`")
-}
-
-// before returns the newest snapshot that is there and older than one, 0 if there is none.
-func (v view) before(id SnapshotID) (found SnapshotID, err error) {
-	return found, v.eachSnapshot(func(_ uint32, r *snapshotRec) (bool, error) {
-		if !r.deleted && r.id < id {
-			found = max(found, r.id)
-		}
-		return false, nil
-	})
-}
+func (x *DeleteSnapshot) Wire(c *wire.Coder) { c.Str(&x.Name, MaxText) }
 
 // Snapshots are the snapshots of a filesystem.
 type Snapshots struct{ List []Snapshot }
 
-func (l *Snapshots) wire(c *wire.Coder) {
-	wire.List(c, &l.List, MaxSnapshots, func(s *Snapshot) { s.wire(c) })
+func (l *Snapshots) Wire(c *wire.Coder) {
+	wire.List(c, &l.List, MaxSnapshots, func(s *Snapshot) { s.Wire(c) })
 }
 
-type askSnapshots struct{}
+type AskSnapshots struct{}
 
-func (*askSnapshots) wire(*wire.Coder) {}
-
-func (*askSnapshots) read(v view) (wirer, error) {
-	out := &Snapshots{}
-	return out, v.eachSnapshot(func(_ uint32, r *snapshotRec) (bool, error) {
-		if !r.listed() {
-			return false, nil
-		}
-		root, err := v.as(r.id).inode(Root)
-		if err != nil {
-			return true, err
-		}
-		out.List = append(out.List, Snapshot{r.id, r.name, r.taken, root.below})
-		return false, nil
-	})
-}
+func (*AskSnapshots) Wire(*wire.Coder) {}
 
 // TakeSnapshot takes a snapshot, however much there is in the filesystem. It has all that any
 // program was told is done.
 func (c *Client) TakeSnapshot(ctx context.Context, x *TakeSnapshot) (*Snapshot, error) {
 	var s Snapshot
-	return &s, Insist(ctx, func() error { return c.do(ctx, Root, opTakeSnapshot, x, &s) })
+	return &s, Insist(ctx, func() error { return c.Do(ctx, Root, OpTakeSnapshot, x, &s) })
 }
 
 // DeleteSnapshot deletes a snapshot.
 func (c *Client) DeleteSnapshot(ctx context.Context, x *DeleteSnapshot) error {
-	return c.do(ctx, Root, opDeleteSnapshot, x, nil)
+	return c.Do(ctx, Root, OpDeleteSnapshot, x, nil)
 }
 
 // Snapshots returns all snapshots.
 func (c *Client) Snapshots(ctx context.Context) (*Snapshots, error) {
 	var l Snapshots
-	return &l, c.ask(ctx, Root, querySnapshots, &askSnapshots{}, &l)
+	return &l, c.ask(ctx, Root, QuerySnapshots, &AskSnapshots{}, &l)
 }
+
+// SnapshotID numbers a snapshot. Later ones have greater numbers; none is reused.
+type SnapshotID uint64
+
+// Inodes of snapshots have numbers of their own, so that a client can use them like others:
+//
+//	1 | 0 | slot u14 | low 48 bits of the inode's number	the inode as the snapshot has it
+//	1 | 1 | the directory's number u62			the directory of its snapshots
+//
+// A snapshot has one slot, and one more for every 2^24 blocks of inode numbers that the
+// filesystem had given out. Slots are taken in turn, so that a number means something else
+// after 16,000 later snapshots at the earliest.
+const (
+	PastBit  Ino = 1 << 63
+	ListBit  Ino = 1 << 62
+	LowBits      = 48
+	Slots        = 1 << 14
+	LowMask  Ino = 1<<LowBits - 1
+	SlotMask     = Slots - 1
+)
+
+// Past reports whether an inode is one of a snapshot, or the directory of snapshots. Nothing
+// changes there: commands that would are refused with [ReasonReadOnly].
+func (n Ino) Past() bool { return n&PastBit != 0 }
+
+// SnapshotsOf returns a directory that has every snapshot by its name: in it is what the
+// directory dir was. It is in no listing; a mount leads there.
+func SnapshotsOf(dir Ino) Ino { return PastBit | ListBit | dir }
+
+// Present returns the number that an inode of a snapshot has outside it, given the snapshot's root.
+func (n Ino) Present(root Ino) Ino { return Ino((n.High()-root.High())&SlotMask)<<LowBits | n&LowMask }
+
+func (n Ino) High() uint32 { return uint32(n >> LowBits) }
+
+func (x *AskLookup) Subject() *Ino  { return &x.Dir }
+func (x *AskAttr) Subject() *Ino    { return &x.Ino }
+func (x *AskEntries) Subject() *Ino { return &x.Dir }
+func (x *AskXattrs) Subject() *Ino  { return &x.Ino }
+func (x *AskMap) Subject() *Ino     { return &x.Ino }
+func (x *AskSeek) Subject() *Ino    { return &x.Ino }
+func (x *AskSpace) Subject() *Ino   { return &x.Dir }

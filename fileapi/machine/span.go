@@ -40,23 +40,23 @@ func (l Spans) Bytes() (n int) {
 	return n
 }
 
-// find returns the index of the span that contains all of s.
-func (l Spans) find(s Span) (i int, ok bool) {
+// Find returns the index of the span that contains all of s.
+func (l Spans) Find(s Span) (i int, ok bool) {
 	i = sort.Search(len(l), func(i int) bool { return l[i].End() > s.At })
 	return i, i < len(l) && l[i].At <= s.At && s.End() <= l[i].End()
 }
 
-// covers reports whether every span of other is inside a span of l.
-func (l Spans) covers(other Spans) bool {
+// Covers reports whether every span of other is inside a span of l.
+func (l Spans) Covers(other Spans) bool {
 	for _, s := range other {
-		if _, ok := l.find(s); !ok {
+		if _, ok := l.Find(s); !ok {
 			return false
 		}
 	}
 	return true
 }
 
-func (l *Spans) wire(c *wire.Coder, most int) {
+func (l *Spans) Wire(c *wire.Coder, most int) {
 	var end uint32
 	wire.List(c, (*[]Span)(l), most, func(s *Span) {
 		gap := s.At - end

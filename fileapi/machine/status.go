@@ -15,31 +15,20 @@ type Status struct {
 	Ended  bool // see [End]
 }
 
-func (s *Status) wire(c *wire.Coder) {
+func (s *Status) Wire(c *wire.Coder) {
 	wire.Uvarint(c, &s.Reaped)
 	c.Bool(&s.Ended)
 }
 
-type askStatus struct{}
+type AskStatus struct{}
 
-func (*askStatus) wire(*wire.Coder) {}
-
-func (*askStatus) read(v view) (wirer, error) {
-	f, err := load[fsRec](v, colFS, Root, nil, "filesystem row")
-	if err == nil && f == nil {
-		err = notMade()
-	}
-	if err != nil {
-		return nil, err
-	}
-	return &Status{f.reaped, f.ended}, nil
-}
+func (*AskStatus) Wire(*wire.Coder) {}
 
 // Status returns how the filesystem is looked after. One that has not been made is
 // [ReasonStale].
 func (c *Client) Status(ctx context.Context) (*Status, error) {
 	var s Status
-	return &s, c.ask(ctx, Root, queryStatus, &askStatus{}, &s)
+	return &s, c.ask(ctx, Root, QueryStatus, &AskStatus{}, &s)
 }
 
 // Holdings are how many inodes a session has something of, up to [MaxHoldings] in all.
@@ -50,30 +39,18 @@ type Holdings struct {
 	Leased  uint32
 }
 
-func (h *Holdings) wire(c *wire.Coder) {
+func (h *Holdings) Wire(c *wire.Coder) {
 	for _, n := range []*uint32{&h.Open, &h.Locked, &h.Waiting, &h.Leased} {
 		wire.Uvarint(c, n)
 	}
 }
 
-type askHoldings struct{ Session SessionID }
+type AskHoldings struct{ Session SessionID }
 
-func (x *askHoldings) wire(c *wire.Coder) { wire.Uvarint(c, &x.Session) }
-
-func (x *askHoldings) read(v view) (wirer, error) {
-	out, seen := &Holdings{}, 0
-	counts := map[heldKind]*uint32{heldOpen: &out.Open, heldLock: &out.Locked, heldWait: &out.Waiting, heldLease: &out.Leased}
-	return out, v.eachHeld(x.Session, heldOpen, func(k heldKind, _ Ino) (bool, error) {
-		if n := counts[k]; n != nil {
-			*n++
-		}
-		seen++
-		return seen == MaxHoldings, nil
-	})
-}
+func (x *AskHoldings) Wire(c *wire.Coder) { wire.Uvarint(c, &x.Session) }
 
 // Holdings returns what a session has.
 func (c *Client) Holdings(ctx context.Context, s SessionID) (*Holdings, error) {
 	var h Holdings
-	return &h, c.ask(ctx, Root, queryHoldings, &askHoldings{s}, &h)
+	return &h, c.ask(ctx, Root, QueryHoldings, &AskHoldings{s}, &h)
 }

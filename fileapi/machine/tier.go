@@ -13,7 +13,7 @@ const (
 	TierStandard Tier = 0
 	TierIA       Tier = 1 // infrequent access
 	TierArchive  Tier = 2
-	tiers             = 3
+	TierCount         = 3
 )
 
 // String returns what the tier is called, as by Amazon EFS.
@@ -29,34 +29,28 @@ func (t Tier) Class() store.Class {
 const TierLeast = 128 << 10
 
 // Tiers counts bytes by their tier.
-type Tiers [tiers]uint64
+type Tiers [TierCount]uint64
 
-func (t *Tiers) wire(c *wire.Coder) {
+func (t *Tiers) Wire(c *wire.Coder) {
 	for i := range t {
 		wire.Uvarint(c, &t[i])
 	}
 }
 
-// tierRec is what an inode's row says of a file that was used, or moved, since the filesystem
+// TierRec is what an inode's row says of a file that was used, or moved, since the filesystem
 // has rules. It is no attribute: nobody is asked for a lease when it changes.
-type tierRec struct {
-	tier    Tier
-	settled uint64     // Version when all bytes were in the tier
-	used    store.Time // last, about; 0: not since it was made
-	back    bool       // it was used since it is in the tier
+type TierRec struct {
+	Tier    Tier
+	Settled uint64     // Version when all bytes were in the tier
+	Used    store.Time // last, about; 0: not since it was made
+	Back    bool       // it was used since it is in the tier
 }
 
-func (r *tierRec) wire(c *wire.Coder) {
-	wire.Upto(c, &r.tier, tiers-1)
-	wire.Uvarint(c, &r.settled)
-	wire.Uvarint(c, &r.used)
-	c.Bool(&r.back)
-}
-
-// setTier changes what is known of a file.
-func (x *inode) setTier(r tierRec) {
-	x.tierRec, x.changed = r, true
-	x.flags |= flagTier
+func (r *TierRec) Wire(c *wire.Coder) {
+	wire.Upto(c, &r.Tier, TierCount-1)
+	wire.Uvarint(c, &r.Settled)
+	wire.Uvarint(c, &r.Used)
+	c.Bool(&r.Back)
 }
 
 // Rules say when files move to another tier, by the days in which nobody has used them.
@@ -67,35 +61,35 @@ type Rules struct {
 	Day     uint32 // how long a day is, in milliseconds
 }
 
-func (r *Rules) wire(c *wire.Coder) {
+func (r *Rules) Wire(c *wire.Coder) {
 	wire.Upto(c, &r.IA, MaxIdle)
 	wire.Upto(c, &r.Archive, MaxIdle)
 	c.Bool(&r.Back)
 	wire.Uvarint(c, &r.Day)
 }
 
-func (r *Rules) valid() bool {
+func (r *Rules) Valid() bool {
 	return r.Day > 0 && (r.Archive == 0 || r.IA < r.Archive)
 }
 
-// any reports whether files move.
-func (r *Rules) any() bool { return r.IA > 0 || r.Archive > 0 || r.Back }
+// Any reports whether files move.
+func (r *Rules) Any() bool { return r.IA > 0 || r.Archive > 0 || r.Back }
 
-// hears returns after how long a use is to be told again. Files move so much later than the rules
+// Hears returns after how long a use is to be told again. Files move so much later than the rules
 // say, or one that is used all the time could move in between.
-func (r *Rules) hears() store.Time { return store.Time(r.Day / 4) }
+func (r *Rules) Hears() store.Time { return store.Time(r.Day / 4) }
 
 // wants returns the tier in which a file should be that was last used at a time.
-func (r *Rules) wants(f *tierRec, used, now store.Time) Tier {
-	idle := now - used - r.hears()
+func (r *Rules) wants(f *TierRec, used, now store.Time) Tier {
+	idle := now - used - r.Hears()
 	over := func(days uint32) bool { return days > 0 && idle >= store.Time(days)*store.Time(r.Day) }
 	switch {
 	case over(r.Archive):
 		return TierArchive
-	case r.Back && f.back:
+	case r.Back && f.Back:
 		return TierStandard
 	case over(r.IA):
-		return max(f.tier, TierIA)
+		return max(f.Tier, TierIA)
 	}
-	return f.tier
+	return f.Tier
 }

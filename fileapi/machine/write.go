@@ -1,7 +1,7 @@
 package machine
 
 import (
-	"cmp"
+	"context"
 
 	"github.com/cairn-storage/cairn/internal/wire"
 	"github.com/cairn-storage/cairn/store"
@@ -40,8 +40,8 @@ type Write struct {
 	Mtime int64
 }
 
-func (x *Write) wire(c *wire.Coder) {
-	x.Caller.wire(c)
+func (x *Write) Wire(c *wire.Coder) {
+	x.Caller.Wire(c)
 	wire.Uvarint(c, &x.Ino)
 	c.Bool(&x.Append)
 	wireSlices(c, &x.Slices)
@@ -92,115 +92,49 @@ type Written struct {
 	Compact []uint32
 }
 
-func (w *Written) wire(c *wire.Coder) {
-	w.Attr.wire(c)
+func (w *Written) Wire(c *wire.Coder) {
+	w.Attr.Wire(c)
 	wire.Uvarint(c, &w.Off)
 	wire.List(c, &w.Compact, MaxSlices*4, func(n *uint32) { wire.Uvarint(c, n) })
 }
 
-func (x *Write) apply(c *change) (wirer, error) {
-	n, err := c.file(x.Ino)
-	if err != nil {
-		return nil, err
-	}
-	if err := c.alterData(n); err != nil {
-		return nil, err
-	}
-	c.data.placed = append(c.data.placed, x.Blobs...)
-	out := &Written{}
-	end := n.Size
-	for i := range x.Slices {
-		s := &x.Slices[i]
-		off := s.Off
-		if x.Append {
-			off = end
-		}
-		if i == 0 {
-			out.Off = off
-		}
-		if end, err = x.lay(c, n, s, off); err != nil {
-			return nil, err
-		}
-		n.Size = max(n.Size, end)
-	}
-	if x.Size > MaxSize {
-		return nil, tooBig(n.Ino, x.Size)
-	}
-	n.Size = max(n.Size, x.Size)
-	c.dropPrivileges(n)
-	if x.Mtime != 0 {
-		n.Mtime = max(x.Mtime, n.Btime) // the clock of a mount is not quite this one
-	}
-	out.Attr, out.Compact = n.Attr, c.data.ragged(n.Ino)
-	return out, nil
-}
-
-// lay lays a slice at off and returns where it ends.
-func (x *Write) lay(c *change, n *inode, s *Slice, off uint64) (end uint64, err error) {
-	p, err := s.piece(x.Blobs, x.Home)
-	if err != nil {
-		return 0, err
-	}
-	if off > MaxSize || off+uint64(p.len) > MaxSize {
-		return 0, tooBig(n.Ino, off)
-	}
-	p.off = off
-	return off + uint64(p.len), c.data.lay(n, p)
-}
-
-// piece returns the slice as a piece without a place.
-func (s *Slice) piece(blobs []store.Placed, home Ino) (piece, error) {
-	if len(s.Data) > 0 {
-		n := cmp.Or(s.Len, uint32(len(s.Data)))
-		return piece{len: n, data: s.Data, size: n}, nil
-	}
-	if s.Blob >= len(blobs) || s.Len == 0 || uint64(s.At)+uint64(s.Len) > uint64(blobs[s.Blob].Len) {
-		return piece{}, refuse(store.KindInvalid, ReasonBlob, "%d bytes from %d on of blob %d", s.Len, s.At, s.Blob)
-	}
-	return piece{len: s.Len, ref: blobs[s.Blob].Ref, home: home, at: s.At}, nil
-}
-
-func tooBig(n Ino, size uint64) error {
-	return refuse(store.KindTooLarge, ReasonSize, "%v with %d bytes", n, size)
-}
-
-// file returns a regular file for changing its data.
-func (c *change) file(n Ino) (*inode, error) {
-	x, err := c.inode(n)
-	if err != nil {
-		return nil, err
-	}
-	return x, x.regular()
-}
-
-// regular checks that an inode is a regular file.
-func (r *inodeRec) regular() error {
+// Regular checks that an inode is a regular file.
+func (r *InodeRec) Regular() error {
 	switch r.Type {
 	case TypeFile:
 		return nil
 	case TypeDir:
-		return refuse(store.KindInvalid, ReasonIsDir, "%v", r.Ino)
+		return Refuse(store.KindInvalid, ReasonIsDir, "%v", r.Ino)
 	}
-	return refuse(store.KindInvalid, ReasonType, "%v is a %v", r.Ino, r.Type)
+	return Refuse(store.KindInvalid, ReasonType, "%v is a %v", r.Ino, r.Type)
 }
 
-// ragged returns the chunks of a file that were written and should be compacted.
-func (d *data) ragged(n Ino) (out []uint32) {
-	for _, k := range d.chunks {
-		if k.n != n {
-			continue
-		}
-		if k.prune(); k.changed && k.ragged() {
-			out = append(out, k.no)
-		}
-	}
-	return out
+// WriteAttr is a Write and then a SetAttr of the same file in the same session, both or
+// neither: whoever unpacks a file does one behind the other. It does not set the size.
+type WriteAttr struct {
+	Write
+	Then SetAttr
 }
 
-func (r *chunkRec) ragged() bool {
-	inline := 0
-	for _, s := range r.inline {
-		inline += int(s.size + s.extra)
-	}
-	return len(r.extents) > FewExtents || inline > FewInline
+func (x *WriteAttr) Wire(c *wire.Coder) {
+	x.Write.Wire(c)
+	x.Then.Wire(c)
+}
+
+// Discard puts blobs that were stored in vain into the delete queue. Otherwise they would stay
+// for a day, as orphans. It is safe while the outcome of the command that was to refer to them is
+// unknown: blobs that are in use are left alone, and a command that comes later is refused.
+type Discard struct {
+	Home  Ino // under whose key the blobs were stored
+	Blobs []store.Placed
+}
+
+func (x *Discard) Wire(c *wire.Coder) {
+	wire.Uvarint(c, &x.Home)
+	wirePlaced(c, &x.Blobs, MaxBlobs)
+}
+
+// Discard frees blobs that no file refers to.
+func (c *Client) Discard(ctx context.Context, home Ino, blobs ...store.Placed) error {
+	return c.Do(ctx, home, OpDiscard, &Discard{home, blobs}, nil, blobs...)
 }

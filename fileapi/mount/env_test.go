@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/internal/arena"
 	"github.com/cairn-storage/cairn/internal/xgcm"
 	"github.com/cairn-storage/cairn/store"
@@ -45,7 +46,7 @@ type tester interface {
 
 func newEnv(t tester) *env {
 	arena.CheckLeaks(t)
-	e := &env{t: t, mem: memstore.New(machine.New()), ns: store.MakeNS(store.KindFile, 7)}
+	e := &env{t: t, mem: memstore.New(fsm.New()), ns: store.MakeNS(store.KindFile, 7)}
 	e.mem.SetClock(func() time.Time { return time.Now().AddDate(26, 0, 0) }) // no blob is from before 2020
 	_, err := machine.NewClient(e.mem, e.ns).Format(ctx, &machine.Format{Mode: 0o777})
 	require.NoError(t, err)

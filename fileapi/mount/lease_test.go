@@ -276,7 +276,7 @@ func TestOlderNodesAreAskedNowAndThen(t *testing.T) {
 		var asked atomic.Int64
 		a, b := e.mount(), e.mount(func(f *memstore.Faulty) {
 			f.BeforeAsk = func(_ context.Context, _, query []byte) error {
-				if _, patience := machine.New().Waits(query); patience > 0 {
+				if _, patience := machine.Waits(query); patience > 0 {
 					asked.Add(1)
 					return store.Errorf(store.KindUnknownFormat, "test", "an older version")
 				}

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
@@ -142,7 +143,7 @@ func TestRecallsAreAnsweredBeforeFinalization(t *testing.T) {
 	bubble(t, func(t *testing.T, e *env) {
 		unfinalized := func(f *memstore.Faulty) {
 			f.BeforeDo = func(_ context.Context, _, cmd []byte) error {
-				if machine.New().Requires(cmd) > version.V3 {
+				if fsm.New().Requires(cmd) > version.V3 {
 					return version.NotFinalized("run", version.V4, version.V3)
 				}
 				return nil

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -21,7 +22,7 @@ type gated struct {
 }
 
 func (g *gated) Do(ctx context.Context, ns store.NS, key, cmd []byte, placed ...store.Placed) ([]byte, error) {
-	if err := g.err.Load(); err != nil && machine.New().Requires(cmd) != 0 {
+	if err := g.err.Load(); err != nil && fsm.New().Requires(cmd) != 0 {
 		return nil, *err
 	}
 	return g.Store.Do(ctx, ns, key, cmd, placed...)

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/fileapi/catalog"
-	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
 )
@@ -32,7 +32,7 @@ type world struct {
 // run runs f in simulated time, with a filesystem of a throughput.
 func run(t *testing.T, nodes int, mode string, rate float64, f func(context.Context, *world)) {
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{t: t, mem: memstore.New(machine.New())}
+		w := &world{t: t, mem: memstore.New(fsm.New())}
 		log := slog.New(slog.DiscardHandler)
 		w.files = catalog.New(w.mem, log)
 		limit, err := catalog.Throughput{}.With(mode, rate)

@@ -14,6 +14,7 @@ import (
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
 )
@@ -70,7 +71,7 @@ type world struct {
 }
 
 func newWorld(t require.TestingT, key string) *world {
-	w := &world{t: t, st: memstore.New(machine.New()), key: key, now: time.Now().Add(-24 * time.Hour)}
+	w := &world{t: t, st: memstore.New(fsm.New()), key: key, now: time.Now().Add(-24 * time.Hour)}
 	w.st.SetClock(func() time.Time {
 		w.now = w.now.Add(time.Millisecond)
 		return w.now

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/fileapi/mount"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
@@ -32,7 +33,7 @@ func serviceOn(s store.Store) *Service {
 }
 
 func newSite(t *testing.T) *site {
-	s, ctx := &site{serviceOn(memstore.New(machine.New())), t}, t.Context()
+	s, ctx := &site{serviceOn(memstore.New(fsm.New())), t}, t.Context()
 	for _, name := range []string{"home", "other"} {
 		_, _, err := s.Files.Create(ctx, name, "alice", &catalog.Settings{})
 		require.NoError(t, err)

@@ -12,13 +12,14 @@ import (
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/server/gateway"
 	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 func TestABucketsUserMustReachItsDirectory(t *testing.T) {
 	ctx := t.Context()
-	files := &gateway.Files{Catalog: catalog.New(memstore.New(machine.New()), slog.New(slog.DiscardHandler))}
+	files := &gateway.Files{Catalog: catalog.New(memstore.New(fsm.New()), slog.New(slog.DiscardHandler))}
 	f, _, err := files.Create(ctx, "home", "alice", &catalog.Settings{})
 	require.NoError(t, err)
 	rows := files.Rows(f)

@@ -19,6 +19,7 @@ import (
 
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/fileapi/mount"
 	"github.com/cairn-storage/cairn/internal/testsdk"
 	objects "github.com/cairn-storage/cairn/objectapi/machine"
@@ -51,7 +52,7 @@ type env struct {
 }
 
 func newEnv(t testing.TB) *env {
-	e := &env{t: t, mem: memstore.New(objects.New(), machine.New())}
+	e := &env{t: t, mem: memstore.New(objects.New(), fsm.New())}
 	e.mem.SetClock(func() time.Time {
 		if now := e.now.Load(); now != nil {
 			return *now

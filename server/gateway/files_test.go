@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/account/iam"
-	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/store/memstore"
 )
@@ -26,7 +26,7 @@ func TestAddressesOfNodesThatAreUp(t *testing.T) {
 	creds, err := pki.NewCredentials(ca.CertPEM, cert, keyPEM, time.Now)
 	require.NoError(t, err)
 
-	st, peers := memstore.New(machine.New()), memstore.NewPeers()
+	st, peers := memstore.New(fsm.New()), memstore.NewPeers()
 	users := iam.New(st, [32]byte{1})
 	start := func(node, addr string) (*Files, *memstore.Process) {
 		p := peers.Start(node)

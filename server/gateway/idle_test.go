@@ -20,6 +20,7 @@ import (
 	block "github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	file "github.com/cairn-storage/cairn/fileapi/machine"
+	filefsm "github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/internal/arena"
 	"github.com/cairn-storage/cairn/internal/s3client"
 	object "github.com/cairn-storage/cairn/objectapi/machine"
@@ -70,7 +71,7 @@ func simulateServices(t *testing.T, f func(*testing.T, *services)) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(store.Epoch2020.AddDate(5, 0, 0))) // a bubble begins in 2000
 		log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
-		st := &countingStore{Store: memstore.New(object.New(), block.New(), file.New(), table.Machine{})}
+		st := &countingStore{Store: memstore.New(object.New(), block.New(), filefsm.New(), table.Machine{})}
 		users := iam.New(st, [32]byte{1})
 		keys := kms.New(st, [32]byte{1})
 		peers := memstore.NewPeers().Start("a1")

@@ -17,7 +17,7 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/control"
 	block "github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
-	file "github.com/cairn-storage/cairn/fileapi/machine"
+	filefsm "github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/fileapi/traffic"
 	"github.com/cairn-storage/cairn/internal/arena"
 	object "github.com/cairn-storage/cairn/objectapi/machine"
@@ -30,7 +30,7 @@ import (
 // What S3, a volume and a filesystem do appears under AWS's names for their owner (D.7).
 func TestMonitorReportsWhatServicesCount(t *testing.T) {
 	ctx, log, began := t.Context(), slog.New(slog.DiscardHandler), time.Now()
-	st := memstore.New(object.New(), block.New(), file.New(), table.Machine{})
+	st := memstore.New(object.New(), block.New(), filefsm.New(), table.Machine{})
 	users := iam.New(st, [32]byte{1})
 	alice, err := users.CreateAccount(ctx, "alice")
 	require.NoError(t, err)

@@ -6,13 +6,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 // Who may mount a filesystem can neither end it nor lift its limits, even as root.
 func TestMountsAdministerNothing(t *testing.T) {
-	ctx, st := t.Context(), memstore.New(machine.New())
+	ctx, st := t.Context(), memstore.New(fsm.New())
 	c := newCluster(t, st)
 	c.filesystem("fs", "somebody")
 	cl := c.open(c.root, "fs", c.node(st).Addr())

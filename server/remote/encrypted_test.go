@@ -15,6 +15,7 @@ import (
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/fileapi/mount"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
@@ -25,7 +26,7 @@ import (
 // enabled.
 func TestEncryptedFilesystem(t *testing.T) {
 	ctx, log := t.Context(), slog.New(slog.DiscardHandler)
-	st := memstore.New(machine.New())
+	st := memstore.New(fsm.New())
 	c := newCluster(t, st)
 	id, key := c.user("alice")
 	k, err := c.keys.Create(ctx, kms.Spec{Owner: id, Alias: "files"})

@@ -19,6 +19,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/guard"
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/fileapi/mount"
 	"github.com/cairn-storage/cairn/fileapi/quota"
 	"github.com/cairn-storage/cairn/remote"
@@ -40,7 +41,7 @@ type tenant struct {
 }
 
 func newTenant(t *testing.T) *tenant {
-	st := memstore.New(machine.New())
+	st := memstore.New(fsm.New())
 	x := &tenant{cluster: newCluster(t, st), files: catalog.New(st, slog.New(slog.DiscardHandler))}
 	x.World = iamtest.World{T: t, Names: st, IAM: x.users}
 	owner, _ := x.user("alice")

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/internal/forwarded"
 	"github.com/cairn-storage/cairn/remote/protocol"
 	"github.com/cairn-storage/cairn/store/memstore"
@@ -16,7 +16,7 @@ import (
 
 func TestOnlyATrustedProxyNamesTheClient(t *testing.T) {
 	x := newTenant(t)
-	cfg := x.config(memstore.New(machine.New()))
+	cfg := x.config(memstore.New(fsm.New()))
 	cfg.Audit = x
 	var err error
 	cfg.Proxies, err = forwarded.Parse([]string{"10.0.0.1"})

@@ -189,7 +189,7 @@ func (s *Server) ask(ctx context.Context, c *call, v *session) error {
 	if err != nil {
 		return err
 	}
-	_, patience := machine.New().Waits(query)
+	_, patience := machine.Waits(query)
 	c.waits = patience > 0
 	var reply []byte
 	c.whileWaiting(protocol.StatusAlive, patience+aliveEvery, func() { reply, err = s.cfg.Store.Ask(ctx, v.FS, q.Key, query) })

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/internal/capacity"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
@@ -25,7 +26,7 @@ func (s *withRoom) Space(context.Context, store.NS, capacity.Freshness) capacity
 
 // The limit that df shows is the lower of the filesystem's and the cluster's.
 func TestAMountSeesWhatTheClusterCanStore(t *testing.T) {
-	ctx, st := t.Context(), &withRoom{Relay: memstore.New(machine.New())}
+	ctx, st := t.Context(), &withRoom{Relay: memstore.New(fsm.New())}
 	c := newCluster(t, st)
 	c.filesystem("fs", "somebody")
 	cl := c.open(c.root, "fs", c.node(st).Addr())

@@ -17,6 +17,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/guard"
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/node/local"
 	"github.com/cairn-storage/cairn/remote"
 	"github.com/cairn-storage/cairn/remote/protocol"
@@ -46,7 +47,7 @@ func TestThroughputOfTheCluster(t *testing.T) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	cell, err := local.Open(ctx, local.Config{
-		Dir: t.TempDir(), Layout: local.Layout{Zones: 3, Nodes: 1}, Machines: []store.Machine{machine.New()}, Logger: slog.New(slog.DiscardHandler),
+		Dir: t.TempDir(), Layout: local.Layout{Zones: 3, Nodes: 1}, Machines: []store.Machine{fsm.New()}, Logger: slog.New(slog.DiscardHandler),
 	})
 	require.NoError(t, err)
 	defer func() { require.NoError(t, cell.Close()) }()
@@ -100,7 +101,7 @@ func TestThroughputOfTheCluster(t *testing.T) {
 // nothing. They take no memory of the node, and all come to their end at the first attempt.
 func TestWaitingForThroughput(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newCluster(t, memstore.New(machine.New()))
+		c := newCluster(t, memstore.New(fsm.New()))
 		c.limited("limited", catalog.Provisioned, 1)
 		c.limited("free", catalog.Elastic, 0)
 		cfg := c.config(c.store)

@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/semaphore"
 
-	files "github.com/cairn-storage/cairn/fileapi/machine"
+	filefsm "github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/internal/diskfs/memfs"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/config"
@@ -49,7 +49,7 @@ func startBubble(t *testing.T, seed int, grows bool) *bubble {
 	b := &bubble{t: t, seed: uint64(seed), requests: semaphore.NewWeighted(bubbleClients)}
 	b.Cluster = testcluster.Start(t, testcluster.Options{
 		Zones: 3, Nodes: 3, DownOut: 8 * time.Second, Equip: b.equip,
-		Machines: func() []store.Machine { return append(objects(), files.New()) },
+		Machines: func() []store.Machine { return append(objects(), filefsm.New()) },
 		Configure: func(c *config.Config) {
 			c.MetaGroups, c.NodesPerMetaGroup = 2, 0
 			if strings.HasSuffix(c.Name, "1") || grows && strings.HasSuffix(c.Name, "3") {

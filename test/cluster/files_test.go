@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	files "github.com/cairn-storage/cairn/fileapi/machine"
+	filefsm "github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/node/testcluster"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -22,7 +23,7 @@ import (
 // read, while the leaders of its metadata die, are cut off and lose answers. No call
 // may fail, and nothing may be lost or done twice.
 func TestFilesOutliveTheirLeaders(t *testing.T) {
-	c := testcluster.Start(t, testcluster.Options{Zones: 3, Nodes: 3, Machines: func() []store.Machine { return []store.Machine{files.New()} }})
+	c := testcluster.Start(t, testcluster.Options{Zones: 3, Nodes: 3, Machines: func() []store.Machine { return []store.Machine{filefsm.New()} }})
 	row, err := c.Node("a1").Store().CreateName(t.Context(), store.Name{Kind: store.NameFilesystem, Name: "fs", Owner: "o"})
 	require.NoError(t, err)
 	ns := store.MakeNS(store.KindFile, row.ID)

@@ -21,6 +21,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	files "github.com/cairn-storage/cairn/fileapi/machine"
+	filefsm "github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/testcluster"
@@ -164,7 +165,7 @@ func TestPacksKeepTheStorageClass(t *testing.T) {
 func TestSmallFilesArePacked(t *testing.T) {
 	t.Parallel()
 	const count, size = 150, 60_000
-	c := testcluster.Start(t, testcluster.Options{Machines: func() []store.Machine { return []store.Machine{files.New()} }})
+	c := testcluster.Start(t, testcluster.Options{Machines: func() []store.Machine { return []store.Machine{filefsm.New()} }})
 	ns := newFilesystem(t, c)
 	fs, rows := mountAt(t, c, ns), files.NewClient(c.Node("a1").Store(), ns)
 	var made []files.Ino

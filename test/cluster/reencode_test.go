@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	blocks "github.com/cairn-storage/cairn/blockapi/machine"
-	files "github.com/cairn-storage/cairn/fileapi/machine"
+	filefsm "github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/data/disk"
@@ -53,7 +53,7 @@ func TestReencodeFromThreeToSixToNine(t *testing.T) {
 	t.Parallel()
 	var held atomic.Bool
 	c := testcluster.Start(t, testcluster.Options{
-		Zones: 3, Nodes: 1, Machines: func() []store.Machine { return append(objects(), blocks.New(), files.New()) },
+		Zones: 3, Nodes: 1, Machines: func() []store.Machine { return append(objects(), blocks.New(), filefsm.New()) },
 		Equip: func(name string, o *node.Options) {
 			o.Killpoint = func(point string) {
 				for point == "reencode/shard-stored" && name != "b2" && held.Load() {

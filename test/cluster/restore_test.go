@@ -19,6 +19,7 @@ import (
 	blocks "github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/blockapi/nbd"
 	files "github.com/cairn-storage/cairn/fileapi/machine"
+	filefsm "github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/internal/offsite"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/backup"
@@ -29,7 +30,9 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-func allMachines() []store.Machine { return []store.Machine{machine.New(), blocks.New(), files.New()} }
+func allMachines() []store.Machine {
+	return []store.Machine{machine.New(), blocks.New(), filefsm.New()}
+}
 
 // drill is a cluster with a bucket, and a directory for its backups.
 type drill struct {

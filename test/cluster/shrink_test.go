@@ -16,7 +16,7 @@ import (
 
 	"github.com/cairn-storage/cairn/blockapi/control"
 	blocks "github.com/cairn-storage/cairn/blockapi/machine"
-	files "github.com/cairn-storage/cairn/fileapi/machine"
+	filefsm "github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/testcluster"
@@ -77,7 +77,7 @@ func TestShrinkFromSixNodesToOne(t *testing.T) {
 	}
 	var held atomic.Bool
 	c := testcluster.Start(t, testcluster.Options{
-		Machines: func() []store.Machine { return append(objects(), blocks.New(), files.New()) },
+		Machines: func() []store.Machine { return append(objects(), blocks.New(), filefsm.New()) },
 		Equip: func(name string, o *node.Options) {
 			o.Killpoint = func(point string) {
 				for point == "reencode/complete" && name == "b1" && held.Load() {

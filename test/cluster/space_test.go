@@ -26,6 +26,7 @@ import (
 	blocks "github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/blockapi/nbd"
 	files "github.com/cairn-storage/cairn/fileapi/machine"
+	filefsm "github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/fileapi/mount"
 	"github.com/cairn-storage/cairn/internal/capacity"
 	"github.com/cairn-storage/cairn/node"
@@ -40,7 +41,7 @@ const megabyte = 1 << 20
 // smallCluster starts three nodes with all services and small disks.
 func smallCluster(t *testing.T, o testcluster.Options) (*testcluster.Cluster, *s3.Client) {
 	o.Zones, o.Nodes = 3, 1
-	o.Machines = func() []store.Machine { return []store.Machine{objectmachine.New(), blocks.New(), files.New()} }
+	o.Machines = func() []store.Machine { return []store.Machine{objectmachine.New(), blocks.New(), filefsm.New()} }
 	c := testcluster.Start(t, o)
 	cl := gateway(t, c, "a1")
 	_, err := cl.CreateBucket(t.Context(), &s3.CreateBucketInput{Bucket: aws.String(bucket)})

@@ -46,6 +46,7 @@ var rules = []rule{
 	{"account", "proto", "front ends speak to the engine in Go, not in messages"},
 	{"objectapi", "objectapi/notify/sinks", "the brokers' libraries are large: only the program links them"},
 	{"fileapi/vfs", "fileapi/fusefs", "the interface serves any protocol"},
+	{"fileapi", "fileapi/machine/fsm", "clients of a filesystem send commands; only the server applies them"},
 	{"csi", "node", "the driver sees a cluster through client"},
 	{"csi", "account", "the driver sees a cluster through client"},
 	{"csi", "blockapi", "the driver runs commands to attach volumes"},

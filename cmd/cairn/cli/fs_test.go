@@ -16,6 +16,7 @@ import (
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/fileapi/guard"
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/remote"
@@ -33,7 +34,7 @@ func TestBackupScripts(t *testing.T) { runFilesystemScripts(t, "backups", serveS
 // runFilesystemScripts runs a folder of testdata against the admin API over filesystems in memory,
 // whose mounts come over the network.
 func runFilesystemScripts(t *testing.T, folder string, env ...string) {
-	st, key, dir := memstore.New(machine.New()), [32]byte{1}, t.TempDir()
+	st, key, dir := memstore.New(fsm.New()), [32]byte{1}, t.TempDir()
 	users, keys := iam.New(st, key), kms.New(st, key)
 	made, _, err := gateway.RootKeys(t.Context(), users, filepath.Join(dir, "credentials"))
 	require.NoError(t, err)
