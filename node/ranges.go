@@ -11,7 +11,7 @@ import (
 // Ranges returns the node's way to the ranges of the metadata. It may be used once the node is ready.
 func (n *Node) Ranges() ranges.Cluster { return ranges.Cluster{Root: n.root, Rows: n.rows} }
 
-// tendRanges starts the steward of the groups that this node leads, and its balancer.
+// tendRanges starts the reconciler of the groups that this node leads, and its balancer.
 func (n *Node) tendRanges(ctx context.Context) {
 	balancer := &ranges.Balancer{
 		Cluster: n.Ranges(), Limits: rangeplan.Limits{Bytes: n.cfg.RangeBytes(), Writes: float64(n.cfg.Ranges.Writes)},
@@ -22,7 +22,7 @@ func (n *Node) tendRanges(ctx context.Context) {
 		},
 	}
 	n.running.Go(func() { balancer.Run(ctx) })
-	n.running.Go(func() { meta.NewSteward(n.meta, n.rows, n.opts.Killpoint).Run(ctx) })
+	n.running.Go(func() { meta.NewRangeReconciler(n.meta, n.rows, n.opts.Killpoint).Run(ctx) })
 }
 
 // repairRanges is the last step of a recovery.

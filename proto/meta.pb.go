@@ -75,26 +75,26 @@ func (MetaSpan_State) EnumDescriptor() ([]byte, []int) {
 	return file_meta_proto_rawDescGZIP(), []int{5, 0}
 }
 
-type Fate_State int32
+type BlobStatus_State int32
 
 const (
-	Fate_PENDING  Fate_State = 0 // no row refers to it, but one may yet
-	Fate_DEAD     Fate_State = 1 // none ever will
-	Fate_RETAINED Fate_State = 2 // the same, but backups may need its pack
-	Fate_PINNED   Fate_State = 3 // a row refers to it, and cannot be switched to a copy now
-	Fate_MOVABLE  Fate_State = 4 // one does and can; the other fields are set
+	BlobStatus_PENDING  BlobStatus_State = 0 // no row refers to it, but one may yet
+	BlobStatus_DEAD     BlobStatus_State = 1 // none ever will
+	BlobStatus_RETAINED BlobStatus_State = 2 // the same, but backups may need its pack
+	BlobStatus_PINNED   BlobStatus_State = 3 // a row refers to it, and cannot be switched to a copy now
+	BlobStatus_MOVABLE  BlobStatus_State = 4 // one does and can; the other fields are set
 )
 
-// Enum value maps for Fate_State.
+// Enum value maps for BlobStatus_State.
 var (
-	Fate_State_name = map[int32]string{
+	BlobStatus_State_name = map[int32]string{
 		0: "PENDING",
 		1: "DEAD",
 		2: "RETAINED",
 		3: "PINNED",
 		4: "MOVABLE",
 	}
-	Fate_State_value = map[string]int32{
+	BlobStatus_State_value = map[string]int32{
 		"PENDING":  0,
 		"DEAD":     1,
 		"RETAINED": 2,
@@ -103,30 +103,30 @@ var (
 	}
 )
 
-func (x Fate_State) Enum() *Fate_State {
-	p := new(Fate_State)
+func (x BlobStatus_State) Enum() *BlobStatus_State {
+	p := new(BlobStatus_State)
 	*p = x
 	return p
 }
 
-func (x Fate_State) String() string {
+func (x BlobStatus_State) String() string {
 	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
 }
 
-func (Fate_State) Descriptor() protoreflect.EnumDescriptor {
+func (BlobStatus_State) Descriptor() protoreflect.EnumDescriptor {
 	return file_meta_proto_enumTypes[1].Descriptor()
 }
 
-func (Fate_State) Type() protoreflect.EnumType {
+func (BlobStatus_State) Type() protoreflect.EnumType {
 	return &file_meta_proto_enumTypes[1]
 }
 
-func (x Fate_State) Number() protoreflect.EnumNumber {
+func (x BlobStatus_State) Number() protoreflect.EnumNumber {
 	return protoreflect.EnumNumber(x)
 }
 
-// Deprecated: Use Fate_State.Descriptor instead.
-func (Fate_State) EnumDescriptor() ([]byte, []int) {
+// Deprecated: Use BlobStatus_State.Descriptor instead.
+func (BlobStatus_State) EnumDescriptor() ([]byte, []int) {
 	return file_meta_proto_rawDescGZIP(), []int{21, 0}
 }
 
@@ -280,7 +280,7 @@ func (x *MetaCommand) GetPause() *MetaPause {
 	return nil
 }
 
-func (x *MetaCommand) GetSettle() *MetaFates {
+func (x *MetaCommand) GetSettle() *MetaBlobStatuses {
 	if x != nil {
 		if x, ok := x.Cmd.(*MetaCommand_Settle); ok {
 			return x.Settle
@@ -352,7 +352,7 @@ type MetaCommand_Pause struct {
 }
 
 type MetaCommand_Settle struct {
-	Settle *MetaFates `protobuf:"bytes,11,opt,name=settle,proto3,oneof"`
+	Settle *MetaBlobStatuses `protobuf:"bytes,11,opt,name=settle,proto3,oneof"`
 }
 
 type MetaCommand_Retire struct {
@@ -1400,8 +1400,8 @@ func (x *MetaResolveReply) GetUsed() bool {
 	return false
 }
 
-// MetaFates asks what has become of small blobs. It is a query and a command.
-type MetaFates struct {
+// MetaBlobStatuses asks for the status of small blobs. It is a query and a command.
+type MetaBlobStatuses struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ns            uint64                 `protobuf:"varint,1,opt,name=ns,proto3" json:"ns,omitempty"`
 	Keys          []*KeyBlobs            `protobuf:"bytes,2,rep,name=keys,proto3" json:"keys,omitempty"`
@@ -1409,20 +1409,20 @@ type MetaFates struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *MetaFates) Reset() {
-	*x = MetaFates{}
+func (x *MetaBlobStatuses) Reset() {
+	*x = MetaBlobStatuses{}
 	mi := &file_meta_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *MetaFates) String() string {
+func (x *MetaBlobStatuses) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*MetaFates) ProtoMessage() {}
+func (*MetaBlobStatuses) ProtoMessage() {}
 
-func (x *MetaFates) ProtoReflect() protoreflect.Message {
+func (x *MetaBlobStatuses) ProtoReflect() protoreflect.Message {
 	mi := &file_meta_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1434,19 +1434,19 @@ func (x *MetaFates) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use MetaFates.ProtoReflect.Descriptor instead.
-func (*MetaFates) Descriptor() ([]byte, []int) {
+// Deprecated: Use MetaBlobStatuses.ProtoReflect.Descriptor instead.
+func (*MetaBlobStatuses) Descriptor() ([]byte, []int) {
 	return file_meta_proto_rawDescGZIP(), []int{17}
 }
 
-func (x *MetaFates) GetNs() uint64 {
+func (x *MetaBlobStatuses) GetNs() uint64 {
 	if x != nil {
 		return x.Ns
 	}
 	return 0
 }
 
-func (x *MetaFates) GetKeys() []*KeyBlobs {
+func (x *MetaBlobStatuses) GetKeys() []*KeyBlobs {
 	if x != nil {
 		return x.Keys
 	}
@@ -1505,27 +1505,27 @@ func (x *KeyBlobs) GetBlobs() []byte {
 	return nil
 }
 
-type MetaFatesReply struct {
+type MetaBlobStatusesReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Keys          []*KeyFates            `protobuf:"bytes,1,rep,name=keys,proto3" json:"keys,omitempty"`
+	Keys          []*KeyStatuses         `protobuf:"bytes,1,rep,name=keys,proto3" json:"keys,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *MetaFatesReply) Reset() {
-	*x = MetaFatesReply{}
+func (x *MetaBlobStatusesReply) Reset() {
+	*x = MetaBlobStatusesReply{}
 	mi := &file_meta_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *MetaFatesReply) String() string {
+func (x *MetaBlobStatusesReply) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*MetaFatesReply) ProtoMessage() {}
+func (*MetaBlobStatusesReply) ProtoMessage() {}
 
-func (x *MetaFatesReply) ProtoReflect() protoreflect.Message {
+func (x *MetaBlobStatusesReply) ProtoReflect() protoreflect.Message {
 	mi := &file_meta_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1537,39 +1537,39 @@ func (x *MetaFatesReply) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use MetaFatesReply.ProtoReflect.Descriptor instead.
-func (*MetaFatesReply) Descriptor() ([]byte, []int) {
+// Deprecated: Use MetaBlobStatusesReply.ProtoReflect.Descriptor instead.
+func (*MetaBlobStatusesReply) Descriptor() ([]byte, []int) {
 	return file_meta_proto_rawDescGZIP(), []int{19}
 }
 
-func (x *MetaFatesReply) GetKeys() []*KeyFates {
+func (x *MetaBlobStatusesReply) GetKeys() []*KeyStatuses {
 	if x != nil {
 		return x.Keys
 	}
 	return nil
 }
 
-type KeyFates struct {
+type KeyStatuses struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Fates         []*Fate                `protobuf:"bytes,1,rep,name=fates,proto3" json:"fates,omitempty"`
+	Statuses      []*BlobStatus          `protobuf:"bytes,1,rep,name=statuses,proto3" json:"statuses,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *KeyFates) Reset() {
-	*x = KeyFates{}
+func (x *KeyStatuses) Reset() {
+	*x = KeyStatuses{}
 	mi := &file_meta_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *KeyFates) String() string {
+func (x *KeyStatuses) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*KeyFates) ProtoMessage() {}
+func (*KeyStatuses) ProtoMessage() {}
 
-func (x *KeyFates) ProtoReflect() protoreflect.Message {
+func (x *KeyStatuses) ProtoReflect() protoreflect.Message {
 	mi := &file_meta_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1581,21 +1581,21 @@ func (x *KeyFates) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use KeyFates.ProtoReflect.Descriptor instead.
-func (*KeyFates) Descriptor() ([]byte, []int) {
+// Deprecated: Use KeyStatuses.ProtoReflect.Descriptor instead.
+func (*KeyStatuses) Descriptor() ([]byte, []int) {
 	return file_meta_proto_rawDescGZIP(), []int{20}
 }
 
-func (x *KeyFates) GetFates() []*Fate {
+func (x *KeyStatuses) GetStatuses() []*BlobStatus {
 	if x != nil {
-		return x.Fates
+		return x.Statuses
 	}
 	return nil
 }
 
-type Fate struct {
+type BlobStatus struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	State         Fate_State             `protobuf:"varint,1,opt,name=state,proto3,enum=cairn.Fate_State" json:"state,omitempty"`
+	State         BlobStatus_State       `protobuf:"varint,1,opt,name=state,proto3,enum=cairn.BlobStatus_State" json:"state,omitempty"`
 	Class         uint32                 `protobuf:"varint,2,opt,name=class,proto3" json:"class,omitempty"`
 	Len           uint32                 `protobuf:"varint,3,opt,name=len,proto3" json:"len,omitempty"`
 	Crc           uint32                 `protobuf:"varint,4,opt,name=crc,proto3" json:"crc,omitempty"`
@@ -1603,20 +1603,20 @@ type Fate struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Fate) Reset() {
-	*x = Fate{}
+func (x *BlobStatus) Reset() {
+	*x = BlobStatus{}
 	mi := &file_meta_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Fate) String() string {
+func (x *BlobStatus) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Fate) ProtoMessage() {}
+func (*BlobStatus) ProtoMessage() {}
 
-func (x *Fate) ProtoReflect() protoreflect.Message {
+func (x *BlobStatus) ProtoReflect() protoreflect.Message {
 	mi := &file_meta_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1628,33 +1628,33 @@ func (x *Fate) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Fate.ProtoReflect.Descriptor instead.
-func (*Fate) Descriptor() ([]byte, []int) {
+// Deprecated: Use BlobStatus.ProtoReflect.Descriptor instead.
+func (*BlobStatus) Descriptor() ([]byte, []int) {
 	return file_meta_proto_rawDescGZIP(), []int{21}
 }
 
-func (x *Fate) GetState() Fate_State {
+func (x *BlobStatus) GetState() BlobStatus_State {
 	if x != nil {
 		return x.State
 	}
-	return Fate_PENDING
+	return BlobStatus_PENDING
 }
 
-func (x *Fate) GetClass() uint32 {
+func (x *BlobStatus) GetClass() uint32 {
 	if x != nil {
 		return x.Class
 	}
 	return 0
 }
 
-func (x *Fate) GetLen() uint32 {
+func (x *BlobStatus) GetLen() uint32 {
 	if x != nil {
 		return x.Len
 	}
 	return 0
 }
 
-func (x *Fate) GetCrc() uint32 {
+func (x *BlobStatus) GetCrc() uint32 {
 	if x != nil {
 		return x.Crc
 	}
@@ -2367,7 +2367,7 @@ const file_meta_proto_rawDesc = "" +
 	"\n" +
 	"meta.proto\x12\x05cairn\x1a\n" +
 	"call.proto\x1a\n" +
-	"root.proto\"\xe7\x04\n" +
+	"root.proto\"\xee\x04\n" +
 	"\vMetaCommand\x12\"\n" +
 	"\x03run\x18\x01 \x01(\v2\x0e.cairn.MetaRunH\x00R\x03run\x12(\n" +
 	"\x05adopt\x18\x02 \x01(\v2\x10.cairn.MetaAdoptH\x00R\x05adopt\x124\n" +
@@ -2379,8 +2379,8 @@ const file_meta_proto_rawDesc = "" +
 	"\x06freeze\x18\b \x01(\v2\x11.cairn.MetaFreezeH\x00R\x06freeze\x12+\n" +
 	"\x06ingest\x18\t \x01(\v2\x11.cairn.MetaIngestH\x00R\x06ingest\x12(\n" +
 	"\x05pause\x18\n" +
-	" \x01(\v2\x10.cairn.MetaPauseH\x00R\x05pause\x12*\n" +
-	"\x06settle\x18\v \x01(\v2\x10.cairn.MetaFatesH\x00R\x06settle\x12+\n" +
+	" \x01(\v2\x10.cairn.MetaPauseH\x00R\x05pause\x121\n" +
+	"\x06settle\x18\v \x01(\v2\x17.cairn.MetaBlobStatusesH\x00R\x06settle\x12+\n" +
 	"\x06retire\x18\f \x01(\v2\x11.cairn.MetaRetireH\x00R\x06retire\x12+\n" +
 	"\x10begin_generation\x18\x14 \x01(\rH\x00R\x0fbeginGenerationB\x05\n" +
 	"\x03cmd\"\xa8\x01\n" +
@@ -2462,19 +2462,20 @@ const file_meta_proto_rawDesc = "" +
 	"\x05slots\x18\x02 \x01(\rR\x05slots\":\n" +
 	"\x10MetaResolveReply\x12\x12\n" +
 	"\x04dead\x18\x01 \x01(\bR\x04dead\x12\x12\n" +
-	"\x04used\x18\x02 \x01(\bR\x04used\"@\n" +
-	"\tMetaFates\x12\x0e\n" +
+	"\x04used\x18\x02 \x01(\bR\x04used\"G\n" +
+	"\x10MetaBlobStatuses\x12\x0e\n" +
 	"\x02ns\x18\x01 \x01(\x04R\x02ns\x12#\n" +
 	"\x04keys\x18\x02 \x03(\v2\x0f.cairn.KeyBlobsR\x04keys\"2\n" +
 	"\bKeyBlobs\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\fR\x03key\x12\x14\n" +
-	"\x05blobs\x18\x02 \x01(\fR\x05blobs\"5\n" +
-	"\x0eMetaFatesReply\x12#\n" +
-	"\x04keys\x18\x01 \x03(\v2\x0f.cairn.KeyFatesR\x04keys\"-\n" +
-	"\bKeyFates\x12!\n" +
-	"\x05fates\x18\x01 \x03(\v2\v.cairn.FateR\x05fates\"\xb0\x01\n" +
-	"\x04Fate\x12'\n" +
-	"\x05state\x18\x01 \x01(\x0e2\x11.cairn.Fate.StateR\x05state\x12\x14\n" +
+	"\x05blobs\x18\x02 \x01(\fR\x05blobs\"?\n" +
+	"\x15MetaBlobStatusesReply\x12&\n" +
+	"\x04keys\x18\x01 \x03(\v2\x12.cairn.KeyStatusesR\x04keys\"<\n" +
+	"\vKeyStatuses\x12-\n" +
+	"\bstatuses\x18\x01 \x03(\v2\x11.cairn.BlobStatusR\bstatuses\"\xbc\x01\n" +
+	"\n" +
+	"BlobStatus\x12-\n" +
+	"\x05state\x18\x01 \x01(\x0e2\x17.cairn.BlobStatus.StateR\x05state\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\rR\x05class\x12\x10\n" +
 	"\x03len\x18\x03 \x01(\rR\x03len\x12\x10\n" +
 	"\x03crc\x18\x04 \x01(\rR\x03crc\"E\n" +
@@ -2536,15 +2537,15 @@ const file_meta_proto_rawDesc = "" +
 	"\aby_load\x18\n" +
 	" \x01(\fR\x06byLoad\":\n" +
 	"\vMetaLayouts\x12+\n" +
-	"\alayouts\x18\x01 \x03(\v2\x11.cairn.MetaLayoutR\alayouts2\xcf\x04\n" +
+	"\alayouts\x18\x01 \x03(\v2\x11.cairn.MetaLayoutR\alayouts2\xd6\x04\n" +
 	"\x04Meta\x12-\n" +
 	"\x02Do\x12\f.cairn.Bytes\x1a\f.cairn.Bytes\"\v\x82\xb5\x18\a\b\x81\x06\x10\x01\x18\x01\x124\n" +
 	"\tDoReserve\x12\f.cairn.Bytes\x1a\f.cairn.Bytes\"\v\x82\xb5\x18\a\b\x88\x06\x10\x01\x18\x01\x12C\n" +
 	"\aDoBatch\x12\x12.cairn.MetaDoBatch\x1a\x17.cairn.MetaDoBatchReply\"\v\x82\xb5\x18\a\b\x8a\x06\x10\x01\x18\x01\x127\n" +
 	"\x03Ask\x12\x15.cairn.MetaAskRequest\x1a\f.cairn.Bytes\"\v\x82\xb5\x18\a\b\x82\x06\x10\x01\x18\x01\x126\n" +
 	"\x04Used\x12\x15.cairn.MetaAskRequest\x1a\f.cairn.Bytes\"\t\x82\xb5\x18\x05\b\x83\x06\x10\x01\x12:\n" +
-	"\bExpected\x12\x15.cairn.MetaAskRequest\x1a\f.cairn.Bytes\"\t\x82\xb5\x18\x05\b\x84\x06\x10\x01\x127\n" +
-	"\x05Fates\x12\x15.cairn.MetaAskRequest\x1a\f.cairn.Bytes\"\t\x82\xb5\x18\x05\b\x89\x06\x10\x01\x126\n" +
+	"\bExpected\x12\x15.cairn.MetaAskRequest\x1a\f.cairn.Bytes\"\t\x82\xb5\x18\x05\b\x84\x06\x10\x01\x12>\n" +
+	"\fBlobStatuses\x12\x15.cairn.MetaAskRequest\x1a\f.cairn.Bytes\"\t\x82\xb5\x18\x05\b\x89\x06\x10\x01\x126\n" +
 	"\x04Kept\x12\x15.cairn.MetaAskRequest\x1a\f.cairn.Bytes\"\t\x82\xb5\x18\x05\b\x8b\x06\x10\x01\x12>\n" +
 	"\x06Survey\x12\x11.cairn.MetaSurvey\x1a\x16.cairn.MetaSurveyReply\"\t\x82\xb5\x18\x05\b\x85\x06\x10\x01\x12?\n" +
 	"\aLayouts\x12\x15.cairn.MetaAskRequest\x1a\x12.cairn.MetaLayouts\"\t\x82\xb5\x18\x05\b\x86\x06\x10\x01B&Z$github.com/cairn-storage/cairn/protob\x06proto3"
@@ -2564,43 +2565,43 @@ func file_meta_proto_rawDescGZIP() []byte {
 var file_meta_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
 var file_meta_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
 var file_meta_proto_goTypes = []any{
-	(MetaSpan_State)(0),      // 0: cairn.MetaSpan.State
-	(Fate_State)(0),          // 1: cairn.Fate.State
-	(*MetaCommand)(nil),      // 2: cairn.MetaCommand
-	(*MetaRun)(nil),          // 3: cairn.MetaRun
-	(*PlacedBlob)(nil),       // 4: cairn.PlacedBlob
-	(*MetaAdopt)(nil),        // 5: cairn.MetaAdopt
-	(*MetaLayout)(nil),       // 6: cairn.MetaLayout
-	(*MetaSpan)(nil),         // 7: cairn.MetaSpan
-	(*MetaFreeze)(nil),       // 8: cairn.MetaFreeze
-	(*MetaIngest)(nil),       // 9: cairn.MetaIngest
-	(*MetaReply)(nil),        // 10: cairn.MetaReply
-	(*MetaPause)(nil),        // 11: cairn.MetaPause
-	(*MetaCollected)(nil),    // 12: cairn.MetaCollected
-	(*HeldBlobs)(nil),        // 13: cairn.HeldBlobs
-	(*MetaReleased)(nil),     // 14: cairn.MetaReleased
-	(*MetaRepaired)(nil),     // 15: cairn.MetaRepaired
-	(*MetaResolve)(nil),      // 16: cairn.MetaResolve
-	(*OwedSlots)(nil),        // 17: cairn.OwedSlots
-	(*MetaResolveReply)(nil), // 18: cairn.MetaResolveReply
-	(*MetaFates)(nil),        // 19: cairn.MetaFates
-	(*KeyBlobs)(nil),         // 20: cairn.KeyBlobs
-	(*MetaFatesReply)(nil),   // 21: cairn.MetaFatesReply
-	(*KeyFates)(nil),         // 22: cairn.KeyFates
-	(*Fate)(nil),             // 23: cairn.Fate
-	(*MetaRetire)(nil),       // 24: cairn.MetaRetire
-	(*MetaDoRequest)(nil),    // 25: cairn.MetaDoRequest
-	(*MetaDoBatch)(nil),      // 26: cairn.MetaDoBatch
-	(*MetaDoBatchReply)(nil), // 27: cairn.MetaDoBatchReply
-	(*MetaDoResult)(nil),     // 28: cairn.MetaDoResult
-	(*MetaAskRequest)(nil),   // 29: cairn.MetaAskRequest
-	(*MetaSurvey)(nil),       // 30: cairn.MetaSurvey
-	(*MetaSurveyReply)(nil),  // 31: cairn.MetaSurveyReply
-	(*GroupLoad)(nil),        // 32: cairn.GroupLoad
-	(*RangeLoad)(nil),        // 33: cairn.RangeLoad
-	(*MetaLayouts)(nil),      // 34: cairn.MetaLayouts
-	(*Row)(nil),              // 35: cairn.Row
-	(*Bytes)(nil),            // 36: cairn.Bytes
+	(MetaSpan_State)(0),           // 0: cairn.MetaSpan.State
+	(BlobStatus_State)(0),         // 1: cairn.BlobStatus.State
+	(*MetaCommand)(nil),           // 2: cairn.MetaCommand
+	(*MetaRun)(nil),               // 3: cairn.MetaRun
+	(*PlacedBlob)(nil),            // 4: cairn.PlacedBlob
+	(*MetaAdopt)(nil),             // 5: cairn.MetaAdopt
+	(*MetaLayout)(nil),            // 6: cairn.MetaLayout
+	(*MetaSpan)(nil),              // 7: cairn.MetaSpan
+	(*MetaFreeze)(nil),            // 8: cairn.MetaFreeze
+	(*MetaIngest)(nil),            // 9: cairn.MetaIngest
+	(*MetaReply)(nil),             // 10: cairn.MetaReply
+	(*MetaPause)(nil),             // 11: cairn.MetaPause
+	(*MetaCollected)(nil),         // 12: cairn.MetaCollected
+	(*HeldBlobs)(nil),             // 13: cairn.HeldBlobs
+	(*MetaReleased)(nil),          // 14: cairn.MetaReleased
+	(*MetaRepaired)(nil),          // 15: cairn.MetaRepaired
+	(*MetaResolve)(nil),           // 16: cairn.MetaResolve
+	(*OwedSlots)(nil),             // 17: cairn.OwedSlots
+	(*MetaResolveReply)(nil),      // 18: cairn.MetaResolveReply
+	(*MetaBlobStatuses)(nil),      // 19: cairn.MetaBlobStatuses
+	(*KeyBlobs)(nil),              // 20: cairn.KeyBlobs
+	(*MetaBlobStatusesReply)(nil), // 21: cairn.MetaBlobStatusesReply
+	(*KeyStatuses)(nil),           // 22: cairn.KeyStatuses
+	(*BlobStatus)(nil),            // 23: cairn.BlobStatus
+	(*MetaRetire)(nil),            // 24: cairn.MetaRetire
+	(*MetaDoRequest)(nil),         // 25: cairn.MetaDoRequest
+	(*MetaDoBatch)(nil),           // 26: cairn.MetaDoBatch
+	(*MetaDoBatchReply)(nil),      // 27: cairn.MetaDoBatchReply
+	(*MetaDoResult)(nil),          // 28: cairn.MetaDoResult
+	(*MetaAskRequest)(nil),        // 29: cairn.MetaAskRequest
+	(*MetaSurvey)(nil),            // 30: cairn.MetaSurvey
+	(*MetaSurveyReply)(nil),       // 31: cairn.MetaSurveyReply
+	(*GroupLoad)(nil),             // 32: cairn.GroupLoad
+	(*RangeLoad)(nil),             // 33: cairn.RangeLoad
+	(*MetaLayouts)(nil),           // 34: cairn.MetaLayouts
+	(*Row)(nil),                   // 35: cairn.Row
+	(*Bytes)(nil),                 // 36: cairn.Bytes
 }
 var file_meta_proto_depIdxs = []int32{
 	3,  // 0: cairn.MetaCommand.run:type_name -> cairn.MetaRun
@@ -2613,7 +2614,7 @@ var file_meta_proto_depIdxs = []int32{
 	8,  // 7: cairn.MetaCommand.freeze:type_name -> cairn.MetaFreeze
 	9,  // 8: cairn.MetaCommand.ingest:type_name -> cairn.MetaIngest
 	11, // 9: cairn.MetaCommand.pause:type_name -> cairn.MetaPause
-	19, // 10: cairn.MetaCommand.settle:type_name -> cairn.MetaFates
+	19, // 10: cairn.MetaCommand.settle:type_name -> cairn.MetaBlobStatuses
 	24, // 11: cairn.MetaCommand.retire:type_name -> cairn.MetaRetire
 	4,  // 12: cairn.MetaRun.placed:type_name -> cairn.PlacedBlob
 	7,  // 13: cairn.MetaLayout.spans:type_name -> cairn.MetaSpan
@@ -2623,10 +2624,10 @@ var file_meta_proto_depIdxs = []int32{
 	13, // 17: cairn.MetaCollected.held:type_name -> cairn.HeldBlobs
 	4,  // 18: cairn.MetaRepaired.blobs:type_name -> cairn.PlacedBlob
 	17, // 19: cairn.MetaResolve.owing:type_name -> cairn.OwedSlots
-	20, // 20: cairn.MetaFates.keys:type_name -> cairn.KeyBlobs
-	22, // 21: cairn.MetaFatesReply.keys:type_name -> cairn.KeyFates
-	23, // 22: cairn.KeyFates.fates:type_name -> cairn.Fate
-	1,  // 23: cairn.Fate.state:type_name -> cairn.Fate.State
+	20, // 20: cairn.MetaBlobStatuses.keys:type_name -> cairn.KeyBlobs
+	22, // 21: cairn.MetaBlobStatusesReply.keys:type_name -> cairn.KeyStatuses
+	23, // 22: cairn.KeyStatuses.statuses:type_name -> cairn.BlobStatus
+	1,  // 23: cairn.BlobStatus.state:type_name -> cairn.BlobStatus.State
 	28, // 24: cairn.MetaDoBatchReply.results:type_name -> cairn.MetaDoResult
 	32, // 25: cairn.MetaSurveyReply.groups:type_name -> cairn.GroupLoad
 	33, // 26: cairn.GroupLoad.ranges:type_name -> cairn.RangeLoad
@@ -2637,7 +2638,7 @@ var file_meta_proto_depIdxs = []int32{
 	29, // 31: cairn.Meta.Ask:input_type -> cairn.MetaAskRequest
 	29, // 32: cairn.Meta.Used:input_type -> cairn.MetaAskRequest
 	29, // 33: cairn.Meta.Expected:input_type -> cairn.MetaAskRequest
-	29, // 34: cairn.Meta.Fates:input_type -> cairn.MetaAskRequest
+	29, // 34: cairn.Meta.BlobStatuses:input_type -> cairn.MetaAskRequest
 	29, // 35: cairn.Meta.Kept:input_type -> cairn.MetaAskRequest
 	30, // 36: cairn.Meta.Survey:input_type -> cairn.MetaSurvey
 	29, // 37: cairn.Meta.Layouts:input_type -> cairn.MetaAskRequest
@@ -2647,7 +2648,7 @@ var file_meta_proto_depIdxs = []int32{
 	36, // 41: cairn.Meta.Ask:output_type -> cairn.Bytes
 	36, // 42: cairn.Meta.Used:output_type -> cairn.Bytes
 	36, // 43: cairn.Meta.Expected:output_type -> cairn.Bytes
-	36, // 44: cairn.Meta.Fates:output_type -> cairn.Bytes
+	36, // 44: cairn.Meta.BlobStatuses:output_type -> cairn.Bytes
 	36, // 45: cairn.Meta.Kept:output_type -> cairn.Bytes
 	31, // 46: cairn.Meta.Survey:output_type -> cairn.MetaSurveyReply
 	34, // 47: cairn.Meta.Layouts:output_type -> cairn.MetaLayouts

@@ -55,11 +55,11 @@ func (o signOuts) merged(other signOuts, now time.Time) signOuts {
 			all.Floor = last
 		}
 	}
-	horizon := now.Add(-signOutGrace)
+	cutoff := now.Add(-signOutGrace)
 	maps.DeleteFunc(all.Ended, func(_ string, expires time.Time) bool {
-		return expires.Before(horizon) || !expires.After(all.Floor)
+		return expires.Before(cutoff) || !expires.After(all.Floor)
 	})
-	if all.Floor.Before(horizon) {
+	if all.Floor.Before(cutoff) {
 		all.Floor = time.Time{}
 	}
 	return all

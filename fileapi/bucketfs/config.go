@@ -34,8 +34,8 @@ type Config struct {
 	// is $TMPDIR, then /var/tmp.
 	Spool  string
 	Logger *slog.Logger // nil: the default
-	// Ledger gets what [FS.Recover] needs after a crash; nil: nothing is recorded.
-	Ledger *handover.Ledger
+	// StateTable gets what [FS.Recover] needs after a crash; nil: nothing is recorded.
+	StateTable *handover.StateTable
 }
 
 // FS is a bucket as a filesystem. Its methods are safe for concurrent use.

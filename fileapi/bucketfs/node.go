@@ -46,7 +46,7 @@ type node struct {
 	listing *listing
 	coming  *coming
 
-	recorded int // bytes of text in the ledger
+	recorded int // bytes of text in the state table
 }
 
 // keyLocked returns the key of a node, that of a directory with "/" at the end. Without a way

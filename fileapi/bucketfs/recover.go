@@ -7,7 +7,7 @@ import (
 	"github.com/cairn-storage/cairn/internal/handover"
 )
 
-// The kinds of records in [Config.Ledger]. Only directories have any.
+// The kinds of records in [Config.StateTable]. Only directories have any.
 const (
 	recordDir  = 1 + iota // of a node: {parent, length of name, length of part}
 	recordText            // of node and offset: the next bytes of name and part
@@ -27,19 +27,19 @@ func (fs *FS) recordLocked(n *node) {
 		var v handover.Value
 		copy(b[:], text[n.recorded:])
 		_, _ = binary.Decode(b[:], binary.NativeEndian, v[:]) // the sizes match
-		fs.cfg.Ledger.Set(handover.Key{Kind: recordText, A: uint64(n.no), B: uint64(n.recorded)}, v)
+		fs.cfg.StateTable.Set(handover.Key{Kind: recordText, A: uint64(n.no), B: uint64(n.recorded)}, v)
 	}
-	fs.cfg.Ledger.Set(handover.Key{Kind: recordDir, A: uint64(n.no)}, handover.Value{uint64(n.parent.no), uint64(len(n.name)), uint64(len(n.part))})
+	fs.cfg.StateTable.Set(handover.Key{Kind: recordDir, A: uint64(n.no)}, handover.Value{uint64(n.parent.no), uint64(len(n.name)), uint64(len(n.part))})
 }
 
 func (fs *FS) unrecordLocked(n *node) {
 	if n.recorded == 0 {
 		return
 	}
-	fs.cfg.Ledger.Delete(handover.Key{Kind: recordDir, A: uint64(n.no)})
+	fs.cfg.StateTable.Delete(handover.Key{Kind: recordDir, A: uint64(n.no)})
 	for n.recorded > 0 {
 		n.recorded -= textBytes
-		fs.cfg.Ledger.Delete(handover.Key{Kind: recordText, A: uint64(n.no), B: uint64(n.recorded)})
+		fs.cfg.StateTable.Delete(handover.Key{Kind: recordText, A: uint64(n.no), B: uint64(n.recorded)})
 	}
 }
 

@@ -90,7 +90,7 @@ func planRestore(ctx context.Context, f *Filesystem, rows *machine.Client, o Res
 	if err := p.checkDestination(ctx); err != nil {
 		return nil, err
 	}
-	if p.sinceTime() && p.Restored.At < p.horizon && p.wasDirectory(present, chosen) {
+	if p.sinceTime() && p.Restored.At < p.cutoff && p.wasDirectory(present, chosen) {
 		p.warnOfExpiry()
 	}
 	if err := p.place(ctx, chosen); err != nil {
@@ -99,9 +99,9 @@ func planRestore(ctx context.Context, f *Filesystem, rows *machine.Client, o Res
 	return p, nil
 }
 
-// wasDirectory reports whether the path was a directory at the trash's horizon.
+// wasDirectory reports whether the path was a directory at the trash's cutoff.
 func (p *restorePlan) wasDirectory(present *machine.Attr, chosen []*Removed) bool {
-	was := func(a *machine.Attr) bool { return a != nil && a.Type == machine.TypeDir && !bornAfter(a, p.horizon) }
+	was := func(a *machine.Attr) bool { return a != nil && a.Type == machine.TypeDir && !bornAfter(a, p.cutoff) }
 	return was(present) || slices.ContainsFunc(chosen, func(x *Removed) bool { return x.Path == p.Path && was(&x.Attr) })
 }
 
@@ -197,7 +197,7 @@ func (p *restorePlan) lastRemoval(ctx context.Context) ([]*Removed, error) {
 	for _, x := range r.doubtful {
 		p.doubtful = append(p.doubtful, doubt{x, reasonEarlier})
 	}
-	if r.earliest < p.horizon && p.wasDirectory(&top.Attr, nil) {
+	if r.earliest < p.cutoff && p.wasDirectory(&top.Attr, nil) {
 		p.warnOfExpiry()
 	}
 	return r.undone, nil

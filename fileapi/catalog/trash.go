@@ -59,9 +59,9 @@ func (c *Catalog) Trash(ctx context.Context, f *Filesystem) ([]Removed, error) {
 
 // trashListing is what a trash holds.
 type trashListing struct {
-	trash   []Removed // without paths
-	paths   *paths
-	horizon store.Time // what was deleted earlier may have left the trash
+	trash  []Removed // without paths
+	paths  *paths
+	cutoff store.Time // what was deleted earlier may have left the trash
 }
 
 func listTrash(ctx context.Context, rows *machine.Client) (*trashListing, error) {
@@ -80,7 +80,7 @@ func listTrash(ctx context.Context, rows *machine.Client) (*trashListing, error)
 		}
 		if page.End {
 			expired := max(time.Now().UnixMilli()-int64(page.Keep), 0)
-			t.horizon = max(page.Emptied, store.Time(expired))
+			t.cutoff = max(page.Emptied, store.Time(expired))
 			return t, nil
 		}
 	}

@@ -67,8 +67,8 @@ func (d *directory) key() handover.Key { return handover.Key{Kind: recordDirecto
 
 // directories is where the kernel has which directories, except for the root and those of snapshots.
 type directories struct {
-	ledger *handover.Ledger
-	cached func(node uint64) bool // reports whether the kernel has a node; it does not block
+	stateTable *handover.StateTable
+	cached     func(node uint64) bool // reports whether the kernel has a node; it does not block
 
 	mu       sync.Mutex
 	byNode   map[uint64]*directory
@@ -79,9 +79,9 @@ type directories struct {
 	recorded int
 }
 
-func newDirectories(ledger *handover.Ledger, cached func(node uint64) bool) *directories {
+func newDirectories(stateTable *handover.StateTable, cached func(node uint64) bool) *directories {
 	return &directories{
-		ledger: ledger, cached: cached, byNode: make(map[uint64]*directory), byPlace: make(map[place]*directory),
+		stateTable: stateTable, cached: cached, byNode: make(map[uint64]*directory), byPlace: make(map[place]*directory),
 		byIno: make(map[machine.Ino][]*directory), open: make(map[*directory]struct{}),
 	}
 }
@@ -183,7 +183,7 @@ func (t *directories) recordLocked(d *directory) {
 	if !d.recorded {
 		return
 	}
-	t.ledger.Set(d.key(), d.value())
+	t.stateTable.Set(d.key(), d.value())
 }
 
 // The flags in the record of a directory.
@@ -303,7 +303,7 @@ func (t *directories) forget(node, times uint64) {
 	t.unlistLocked(d)
 	if d.recorded {
 		t.recorded--
-		t.ledger.Delete(d.key())
+		t.stateTable.Delete(d.key())
 	}
 }
 

@@ -13,12 +13,12 @@ import (
 // handle is an open file, with those who took locks through it.
 type handle struct {
 	mount.File
-	ino      machine.Ino
-	writable bool
-	place    uint64
-	ledger   *handover.Ledger
-	closing  atomic.Bool
-	ended    sync.Once // see bridge.end
+	ino        machine.Ino
+	writable   bool
+	place      uint64
+	stateTable *handover.StateTable
+	closing    atomic.Bool
+	ended      sync.Once // see bridge.end
 
 	mu     sync.Mutex
 	owners []owner
@@ -36,7 +36,7 @@ func (h *handle) locks(o owner) {
 	defer h.mu.Unlock()
 	if !slices.Contains(h.owners, o) {
 		h.owners = append(h.owners, o)
-		h.ledger.Set(h.ownerKey(o), handover.Value{})
+		h.stateTable.Set(h.ownerKey(o), handover.Value{})
 	}
 }
 
@@ -49,7 +49,7 @@ func (h *handle) flushed(id uint64) bool {
 	if i < 0 {
 		return false
 	}
-	h.ledger.Delete(h.ownerKey(h.owners[i]))
+	h.stateTable.Delete(h.ownerKey(h.owners[i]))
 	h.owners = slices.Delete(h.owners, i, i+1)
 	return true
 }
@@ -60,8 +60,8 @@ type handles struct {
 	list []*handle
 	free []uint64 // places that are empty
 
-	ledger  *handover.Ledger
-	holders holders
+	stateTable *handover.StateTable
+	holders    holders
 }
 
 func (t *handles) add(h *handle) uint64 {
@@ -77,9 +77,9 @@ func (t *handles) add(h *handle) uint64 {
 }
 
 func (t *handles) putLocked(at uint64, h *handle) uint64 {
-	t.list[at], h.place, h.ledger = h, at, t.ledger
+	t.list[at], h.place, h.stateTable = h, at, t.stateTable
 	for _, o := range h.owners {
-		t.ledger.Set(h.ownerKey(o), handover.Value{})
+		t.stateTable.Set(h.ownerKey(o), handover.Value{})
 	}
 	h.record()
 	return at
@@ -100,9 +100,9 @@ func (t *handles) remove(fh uint64) {
 	}
 	h := t.list[fh]
 	for _, o := range h.owners {
-		t.ledger.Delete(h.ownerKey(o))
+		t.stateTable.Delete(h.ownerKey(o))
 	}
-	t.ledger.Delete(h.key())
+	t.stateTable.Delete(h.key())
 	t.list[fh] = nil
 	t.free = append(t.free, fh)
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// The kinds of records that a server keeps in [Options.Ledger]. Lower numbers are the filesystem's.
+// The kinds of records that a server keeps in [Options.StateTable]. Lower numbers are the filesystem's.
 const (
 	recordFile      = 32 + iota // of a place: {inode, the filesystem's id, writable, released}
 	recordOwner                 // of place and lock kind, and owner: see handle.owners
@@ -42,7 +42,7 @@ func (h *handle) record() {
 	if h.closing.Load() {
 		v[3] = 1
 	}
-	h.ledger.Set(h.key(), v)
+	h.stateTable.Set(h.key(), v)
 }
 
 // Init returns what the server has agreed on with the kernel.

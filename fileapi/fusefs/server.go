@@ -37,8 +37,8 @@ type Options struct {
 	// Logger hears of requests that fail for no fault of the caller. The default is
 	// slog.Default.
 	Logger *slog.Logger
-	// Ledger gets what [Recover] needs after a crash; nil: nothing is recorded.
-	Ledger *handover.Ledger
+	// StateTable gets what [Recover] needs after a crash; nil: nothing is recorded.
+	StateTable *handover.StateTable
 }
 
 func (o *Options) source() string { return cmp.Or(o.Source, subtype) }
@@ -110,7 +110,7 @@ func newServer(dir string, fs vfs.Filesystem, o *Options, device *os.File) (*Ser
 		RawFileSystem: fuse.NewDefaultRawFileSystem(), fs: fs, root: cmp.Or(o.Root, o.Grant.Root, machine.Root), grant: o.Grant,
 		log: cmp.Or(o.Logger, slog.Default()),
 	}
-	b.open.ledger = o.Ledger
+	b.open.stateTable = o.StateTable
 	b.locks, _ = fs.(vfs.Locks)
 	b.open.holders = holders{locks: b.locks, inodes: make(map[machine.Ino]*lockedInode)}
 	kernel, err := newConnection(b, device, b.protocol(o))
@@ -126,7 +126,7 @@ func newServer(dir string, fs vfs.Filesystem, o *Options, device *os.File) (*Ser
 		return dev
 	})
 	if _, ok := fs.(vfs.Numbering); !ok {
-		b.dirs = newFollower(b, dir, newDirectories(o.Ledger, kernel.cached))
+		b.dirs = newFollower(b, dir, newDirectories(o.StateTable, kernel.cached))
 	}
 	fs.OnChange(kernel.forget(b))
 	s := &Server{dir: dir, bridge: b, kernel: kernel, left: make(chan struct{}), served: make(chan struct{})}

@@ -98,10 +98,10 @@ const (
 	ColCopy store.Col = 0x35
 	// ColCopies finds them, under the root: the same suffix, a copiesRec.
 	ColCopies store.Col = 0x36
-	// ColLedger has the usage that a range owes to others: no suffix, a ledgerRec.
-	ColLedger store.Col = 0x37
-	// ColHorizon has one row, under the root of a filesystem that was split: no suffix, a horizonRec.
-	ColHorizon store.Col = 0x38
+	// ColPendingUsage has the usage that a range has yet to add to rows of others: no suffix, a pendingUsageRec.
+	ColPendingUsage store.Col = 0x37
+	// ColOrphanEpoch has one row, under the root of a filesystem that was split: no suffix, an orphanEpochRec.
+	ColOrphanEpoch store.Col = 0x38
 	// ColIntents and ColDecisions belong to package intent.
 	ColIntents   store.Col = 0x39
 	ColDecisions store.Col = 0x3A

@@ -35,7 +35,7 @@ func (w *InTheWay) Wire(c *wire.Coder) {
 var Erased = []store.Col{
 	ColSession, ColNewest, ColTrashTime, ColMeter, ColLifecycle, ColTrash, ColSnapshot, ColKept, ColOld, ColInode, ColEntry, ColOrder, ColChunk, ColInline, ColBlob, ColXattr, ColParent,
 	ColLock, ColLease, ColOpen, ColHeld, ColOrphan, ColUser, ColCompaction, ColBlobIndex, ColCandidate,
-	ColAllocator, ColHorizon, ColLedger, ColCopy, ColCopies,
+	ColAllocator, ColOrphanEpoch, ColPendingUsage, ColCopy, ColCopies,
 }
 
 // Erase removes up to Max rows, from a place on. What is before that is gone for good.

@@ -87,7 +87,7 @@ func (u *Usage) Add(bytes, inodes int64) {
 
 func (u Usage) Larger(o Usage) Usage { return Usage{max(u.Bytes, o.Bytes), max(u.Inodes, o.Inodes)} }
 
-// Sane returns 0 for a total that is negative, as one may be without the ledgers.
+// Sane returns 0 for a total that is negative, as one may be without the pending usage.
 func (u Usage) Sane() Usage {
 	return Usage{uint64(max(int64(u.Bytes), 0)), uint64(max(int64(u.Inodes), 0))}
 }

@@ -34,8 +34,8 @@ type Config struct {
 	// WriteBehind lets close(2) and changes of names and attributes in delegated directories return
 	// before they are committed: see "Write-behind" in the package comment.
 	WriteBehind bool
-	// Ledger gets what [Recover] needs after a crash. It must be empty; nil: nothing is recorded.
-	Ledger *handover.Ledger
+	// StateTable gets what [Recover] needs after a crash. It must be empty; nil: nothing is recorded.
+	StateTable *handover.StateTable
 }
 
 func (c Config) withDefaults() Config {

@@ -124,7 +124,7 @@
 //
 //   - The mount, with bytes in memory: they are lost, as after a crash of a machine with a
 //     local disk; fsync and close are what keeps them. Blobs without a command are orphans.
-//     Another process can continue the session from [Config.Ledger], and reports the loss: see [Recover].
+//     Another process can continue the session from [Config.StateTable], and reports the loss: see [Recover].
 //   - The metadata's leader, in a command: the store repeats it, and it runs once. If no
 //     quorum answers for so long that the store gives up, and the outcome stays unknown,
 //     commands that do no harm are repeated. Those that would are not: making a name

@@ -23,7 +23,7 @@ type handle struct {
 
 	mu        sync.Mutex
 	errs      int            // how many errors of the inode were told by Sync, or came before the open
-	recorded  int            // errs as the ledger has it
+	recorded  int            // errs as the state table has it
 	told      map[uint64]int // and how many by Flush, for each lock owner
 	heard     bool           // Flush or Sync has returned an error
 	writeErrs int            // and how many by any call, so that Write need not
@@ -44,7 +44,7 @@ func (fs *FS) Open(ctx context.Context, who *machine.Caller, n machine.Ino, flag
 	}
 	if err := h.permitted(ctx); err != nil {
 		fs.inodes.close(h.n)
-		fs.cfg.Ledger.Delete(h.key())
+		fs.cfg.StateTable.Delete(h.key())
 		return nil, err
 	}
 	fs.uses.note(n)
@@ -256,6 +256,6 @@ func (h *handle) Close() error {
 	h.countMappable(-1)
 	h.fs.leases.closed(h.n.no, h.lease)
 	h.fs.inodes.close(h.n)
-	h.fs.cfg.Ledger.Delete(h.key())
+	h.fs.cfg.StateTable.Delete(h.key())
 	return err
 }

@@ -130,7 +130,7 @@ func (t *inodes) said() {
 	t.Lock()
 	defer t.Unlock()
 	for _, no := range t.leaving {
-		t.fs.cfg.Ledger.Delete(inodeKey(recordClosed, no))
+		t.fs.cfg.StateTable.Delete(inodeKey(recordClosed, no))
 	}
 	t.leaving = nil
 	close(t.left)
@@ -154,7 +154,7 @@ func (t *inodes) forget(locked func(machine.Ino) bool) {
 	t.Lock()
 	defer t.Unlock()
 	for no := range t.closed {
-		t.fs.cfg.Ledger.Delete(inodeKey(recordClosed, no))
+		t.fs.cfg.StateTable.Delete(inodeKey(recordClosed, no))
 	}
 	clear(t.closed)
 	for no, n := range t.all {
@@ -210,7 +210,7 @@ func (t *inodes) retire() {
 		if n.retired {
 			t.dropped = cmp.Or(t.dropped, n.unreported())
 			t.recordDroppedLocked()
-			t.fs.cfg.Ledger.Delete(inodeKey(recordInode, no))
+			t.fs.cfg.StateTable.Delete(inodeKey(recordInode, no))
 			delete(t.all, no)
 		}
 		n.retired = true

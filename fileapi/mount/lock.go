@@ -41,7 +41,7 @@ func (l *locks) add(n machine.Ino, o lockOwner) uint64 {
 	if l.held[n] == nil {
 		l.held[n] = make(map[lockOwner]uint64)
 	}
-	l.fs.cfg.Ledger.Set(o.key(n), handover.Value{})
+	l.fs.cfg.StateTable.Set(o.key(n), handover.Value{})
 	l.noted++
 	l.held[n][o] = l.noted
 	return l.noted
@@ -54,7 +54,7 @@ func (l *locks) remove(n machine.Ino, o lockOwner, since uint64) {
 	if l.held[n][o] > since {
 		return
 	}
-	l.fs.cfg.Ledger.Delete(o.key(n))
+	l.fs.cfg.StateTable.Delete(o.key(n))
 	if delete(l.held[n], o); len(l.held[n]) == 0 {
 		delete(l.held, n)
 	}

@@ -15,7 +15,7 @@ import (
 var errCrashed = errors.New("the mount process crashed")
 
 // Recover returns a mount that continues the session of a process that crashed, from the records of
-// that one's [Config.Ledger]. cfg.Store must reject the old process's commands once it has run one
+// that one's [Config.StateTable]. cfg.Store must reject the old process's commands once it has run one
 // of its own. ids are those of the files that are still open; the result has nil for an unknown one.
 // Recover waits for the cluster, and can be repeated. The mount is paused, as after [Continue].
 func Recover(ctx context.Context, cfg Config, records handover.Records, ids []uint64) (*FS, []File, error) {

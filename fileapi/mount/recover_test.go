@@ -30,9 +30,9 @@ func (m *mortal) Do(ctx context.Context, ns store.NS, key, cmd []byte, placed ..
 }
 
 func (e *env) supervisedConfig() Config {
-	ledger, err := handover.NewLedger()
+	stateTable, err := handover.NewStateTable()
 	require.NoError(e.t, err)
-	return Config{Store: &mortal{Store: e.mem}, FS: e.ns, WriteBehind: e.behind, Ledger: ledger, Logger: slog.New(slog.DiscardHandler)}
+	return Config{Store: &mortal{Store: e.mem}, FS: e.ns, WriteBehind: e.behind, StateTable: stateTable, Logger: slog.New(slog.DiscardHandler)}
 }
 
 func (e *env) supervised() *FS {
@@ -46,7 +46,7 @@ func (e *env) supervised() *FS {
 func (e *env) crash(fs *FS, meanwhile func(), files ...File) (*FS, []File) {
 	fs.cfg.Store.(*mortal).dead.Store(true)
 	synctest.Wait()
-	records, err := handover.ReadLedger(fs.cfg.Ledger.File())
+	records, err := handover.ReadStateTable(fs.cfg.StateTable.File())
 	require.NoError(e.t, err)
 	e.forget(fs)
 	fs.end()

@@ -26,7 +26,7 @@ import (
 // BucketScheme begins the source of a mount that is a bucket.
 const BucketScheme = "s3://"
 
-// bucketCheckpoint is what the supervisor of a bucket's mount keeps, beside the ledger.
+// bucketCheckpoint is what the supervisor of a bucket's mount keeps, beside the state table.
 type bucketCheckpoint struct {
 	Dir      string
 	Endpoint string
@@ -41,7 +41,7 @@ type bucketCheckpoint struct {
 // ends. What has no owner in the bucket belongs to whom the directory belongs.
 func (f *Daemon) mountBucket(ctx context.Context, source, dir string, sup *supervision) error {
 	m := &bucketMount{sup: sup, group: f.Group, options: fusefs.Options{
-		Source: source, ReadOnly: f.ReadOnly, Flags: f.Kernel, NotEmpty: f.Nonempty, Logger: sup.log, Ledger: sup.ledger,
+		Source: source, ReadOnly: f.ReadOnly, Flags: f.Kernel, NotEmpty: f.Nonempty, Logger: sup.log, StateTable: sup.stateTable,
 	}}
 	var err error
 	if sup.Inherited != nil {
@@ -80,7 +80,7 @@ type bucketMount struct {
 
 // open asks for the bucket.
 func (m *bucketMount) open(ctx context.Context, client *s3.Client) (err error) {
-	cfg := bucketfs.Config{Client: client, Logger: m.sup.log, Ledger: m.sup.ledger, UID: m.UID, GID: m.GID, Mode: m.Mode, Group: m.group}
+	cfg := bucketfs.Config{Client: client, Logger: m.sup.log, StateTable: m.sup.stateTable, UID: m.UID, GID: m.GID, Mode: m.Mode, Group: m.group}
 	cfg.Bucket, cfg.Prefix, _ = strings.Cut(strings.TrimPrefix(m.options.Source, BucketScheme), "/")
 	ctx, cancel := context.WithTimeout(ctx, keysource.SignInTime)
 	defer cancel()

@@ -33,7 +33,7 @@ func (m *mounted) engine() (cfg mount.Config, err error) {
 	c := m.terms.Caching
 	cfg = mount.Config{Store: m.cluster, FS: m.cluster.NS(), Key: m.cluster.DataKey(), Version: version.Build, Logger: m.log, Strict: c.Strict, WriteBehind: c.WriteBehind}
 	if m.sup != nil { // exports and imports have no supervisor
-		cfg.Ledger = m.sup.ledger
+		cfg.StateTable = m.sup.stateTable
 	}
 	if cfg.Host, err = os.Hostname(); err != nil {
 		return cfg, err

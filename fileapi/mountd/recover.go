@@ -34,7 +34,7 @@ func (l *mountLogin) source(ctx context.Context, f *Daemon) keysource.Source {
 	return keysource.Search{Profile: f.Profile, Region: l.Region, Dir: l.ClusterDir}.Resume(ctx, l.Key)
 }
 
-// mountCheckpoint is what the supervisor of a filesystem's mount keeps, beside the ledger.
+// mountCheckpoint is what the supervisor of a filesystem's mount keeps, beside the state table.
 type mountCheckpoint struct {
 	Dir    string
 	Nodes  []string

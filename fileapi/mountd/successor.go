@@ -77,7 +77,7 @@ func termsOf(ctx context.Context, cluster *remote.Client, ca []byte, f *Daemon, 
 
 func (m *mounted) options() fusefs.Options {
 	t := &m.terms
-	return fusefs.Options{Root: t.Root, Grant: t.Grant, ReadOnly: t.ReadOnly, Flags: t.Flags, Logger: m.log, Ledger: m.sup.ledger}
+	return fusefs.Options{Root: t.Root, Grant: t.Grant, ReadOnly: t.ReadOnly, Flags: t.Flags, Logger: m.log, StateTable: m.sup.stateTable}
 }
 
 // differ says in what these are not the terms of a mount; empty: they are. Options that are not

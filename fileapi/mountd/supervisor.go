@@ -46,7 +46,7 @@ func (f *Daemon) Run(ctx context.Context) error {
 		return err
 	}
 	s := &supervision{Worker: w, log: log}
-	if s.ledger, err = handover.NewLedger(); err != nil {
+	if s.stateTable, err = handover.NewStateTable(); err != nil {
 		log.Warn("the mount will not survive a crash of this process", "err", err)
 	}
 	return f.mount(ctx, f.Source, f.Dir, s)
@@ -99,26 +99,26 @@ func (f *Daemon) supervise(ctx context.Context, dir string, background bool, std
 // supervision is a worker's side of it.
 type supervision struct {
 	*handover.Worker
-	ledger *handover.Ledger // nil: the worker cannot be restarted
-	log    *slog.Logger
+	stateTable *handover.StateTable // nil: the worker cannot be restarted
+	log        *slog.Logger
 }
 
 // keep gives the supervisor what the next worker needs.
 func (s *supervision) keep(state any, server *fusefs.Server) {
-	if s.ledger == nil {
+	if s.stateTable == nil {
 		s.Release()
-	} else if err := s.Keep(state, server.Device(), s.ledger); err != nil {
+	} else if err := s.Keep(state, server.Device(), s.stateTable); err != nil {
 		s.log.Warn("the mount will not survive a crash of this process", "err", err)
 	}
 }
 
 // inherit reads what the worker that crashed has left.
 func (s *supervision) inherit(state any) (handover.Records, error) {
-	defer s.Inherited.Ledger.Close()
+	defer s.Inherited.StateTable.Close()
 	if err := json.Unmarshal(s.Inherited.State, state); err != nil {
 		return nil, err
 	}
-	return handover.ReadLedger(s.Inherited.Ledger)
+	return handover.ReadStateTable(s.Inherited.StateTable)
 }
 
 // skipped is how far a restarted worker advances the counters of the one that left the checkpoint,

@@ -24,7 +24,7 @@
 // # After a crash
 //
 // A process that dies can give nothing. So a [Worker] leaves a [Checkpoint] with its parent, a
-// [Supervisor], in advance: the file, the state that does not change, and a [Ledger] in which it
+// [Supervisor], in advance: the file, the state that does not change, and a [StateTable] in which it
 // records the state that does. A worker that ends with a checkpoint in place has crashed, and the
 // next one gets it. A worker withdraws its checkpoint before it ends or calls Give.
 //

@@ -28,16 +28,16 @@ const (
 
 // Checkpoint is what a worker leaves with its supervisor for the next worker.
 type Checkpoint struct {
-	State    json.RawMessage `json:",omitempty"`
-	Restarts uint64          // how many workers were started from it, this one included
-	File     *os.File        `json:"-"` // nil, like Ledger, if there is only a state
-	Ledger   *os.File        `json:"-"`
+	State      json.RawMessage `json:",omitempty"`
+	Restarts   uint64          // how many workers were started from it, this one included
+	File       *os.File        `json:"-"` // nil, like StateTable, if there is only a state
+	StateTable *os.File        `json:"-"`
 }
 
 func (k *Checkpoint) close() {
 	if k != nil {
 		k.File.Close()
-		k.Ledger.Close()
+		k.StateTable.Close()
 	}
 }
 
@@ -49,7 +49,7 @@ func (c *Conn) sendCheckpoint(k *Checkpoint) error {
 	if err := c.send(k, k.File); err != nil || k.File == nil {
 		return err
 	}
-	return c.send(true, k.Ledger)
+	return c.send(true, k.StateTable)
 }
 
 func (c *Conn) receiveCheckpoint() (*Checkpoint, error) {
@@ -57,7 +57,7 @@ func (c *Conn) receiveCheckpoint() (*Checkpoint, error) {
 	var err error
 	k.File, err = c.receive(k)
 	if err == nil && k.File != nil {
-		k.Ledger, err = c.Take(new(bool))
+		k.StateTable, err = c.Take(new(bool))
 	}
 	if err != nil || k.State == nil {
 		k.close()

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestWorkerProcess is the worker of TestSupervisor. It counts its runs in a ledger, and crashes
+// TestWorkerProcess is the worker of TestSupervisor. It counts its runs in a state table, and crashes
 // until there were enough.
 func TestWorkerProcess(t *testing.T) {
 	var crashes uint64
@@ -25,16 +25,16 @@ func TestWorkerProcess(t *testing.T) {
 	require.NoError(t, err)
 	key, records := Key{Kind: 1}, Records{}
 	if w.Inherited != nil {
-		records, err = ReadLedger(w.Inherited.Ledger)
+		records, err = ReadStateTable(w.Inherited.StateTable)
 		require.NoError(t, err)
 		require.Len(t, records, 1)
 	}
-	ledger, err := NewLedger()
+	stateTable, err := NewStateTable()
 	require.NoError(t, err)
-	require.NoError(t, w.Keep("state", os.Stdin, ledger))
-	ledger.Set(Key{Kind: 2}, Value{})
-	ledger.Set(key, Value{records[key][0] + 1})
-	ledger.Delete(Key{Kind: 2})
+	require.NoError(t, w.Keep("state", os.Stdin, stateTable))
+	stateTable.Set(Key{Kind: 2}, Value{})
+	stateTable.Set(key, Value{records[key][0] + 1})
+	stateTable.Delete(Key{Kind: 2})
 	fmt.Print(records[key][0])
 	if records[key][0] == crashes {
 		w.Release()

@@ -41,8 +41,8 @@ func Supervised(ctx context.Context) (*Worker, context.Context, error) {
 }
 
 // Keep replaces the checkpoint. If the process ends before Release, another one is started with it.
-// The file and the ledger may both be nil.
-func (w *Worker) Keep(state any, file *os.File, ledger *Ledger) error {
+// The file and the state table may both be nil.
+func (w *Worker) Keep(state any, file *os.File, stateTable *StateTable) error {
 	b, err := json.Marshal(state)
 	if err != nil {
 		return err
@@ -54,7 +54,7 @@ func (w *Worker) Keep(state any, file *os.File, ledger *Ledger) error {
 	}
 	k := &Checkpoint{State: b, File: file}
 	if file != nil {
-		k.Ledger = ledger.File()
+		k.StateTable = stateTable.File()
 	}
 	return w.c.sendCheckpoint(k)
 }

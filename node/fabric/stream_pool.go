@@ -72,7 +72,7 @@ func (p *streamPool) discard(s *pooledStream) {
 	p.closeLocked(s)
 }
 
-// fail closes a broken stream and all idle ones, which have probably shared its fate.
+// fail closes a broken stream and all idle ones, which are probably broken too.
 func (p *streamPool) fail(s *pooledStream) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

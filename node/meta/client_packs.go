@@ -14,66 +14,66 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// Fates tells, linearizably, what has become of each of at most 1,000 small blobs. It takes one call for each
+// BlobStatuses returns, linearizably, the status of each of at most 1,000 small blobs. It takes one call for each
 // range that they are in. Blobs that lost their reference when they were old look pending: see [Client.Settle].
-func (c *Client) Fates(ctx context.Context, blobs []store.Owned) ([]*pb.Fate, error) {
-	return c.fates(ctx, blobs, func(q *pb.MetaFates) ([]byte, error) {
+func (c *Client) BlobStatuses(ctx context.Context, blobs []store.Owned) ([]*pb.BlobStatus, error) {
+	return c.statuses(ctx, blobs, func(q *pb.MetaBlobStatuses) ([]byte, error) {
 		query, err := proto.Marshal(q)
 		if err != nil {
 			return nil, err
 		}
 		return c.routed(ctx, store.NS(q.Ns), q.Keys[0].Key, func(ctx context.Context, r *pb.RangeRow, to placement.NodeID) ([]byte, error) {
-			return rpc.MetaFates.Call(ctx, c.fabric, to, &pb.MetaAskRequest{Group: r.Group, Range: r.Id, Gen: r.Gen, Ns: q.Ns, Key: q.Keys[0].Key, Query: query})
+			return rpc.MetaBlobStatuses.Call(ctx, c.fabric, to, &pb.MetaAskRequest{Group: r.Group, Range: r.Id, Gen: r.Gen, Ns: q.Ns, Key: q.Keys[0].Key, Query: query})
 		})
 	})
 }
 
-// Settle is [Client.Fates] by entries of the log. What it calls pending can still get a reference.
-func (c *Client) Settle(ctx context.Context, blobs []store.Owned) ([]*pb.Fate, error) {
-	return c.fates(ctx, blobs, func(q *pb.MetaFates) ([]byte, error) {
+// Settle is [Client.BlobStatuses] by entries of the log. What it calls pending can still get a reference.
+func (c *Client) Settle(ctx context.Context, blobs []store.Owned) ([]*pb.BlobStatus, error) {
+	return c.statuses(ctx, blobs, func(q *pb.MetaBlobStatuses) ([]byte, error) {
 		return c.named(ctx, store.NS(q.Ns), q.Keys[0].Key, func(ctx context.Context, r *pb.RangeRow, to placement.NodeID, name raftgroup.Command) ([]byte, error) {
 			return c.send(ctx, to, r.Group, name, &pb.MetaCommand{Cmd: &pb.MetaCommand_Settle{Settle: q}})
 		})
 	})
 }
 
-// fates asks until every blob has an answer. A group answers for the range of the first key.
-func (c *Client) fates(ctx context.Context, blobs []store.Owned, ask func(*pb.MetaFates) ([]byte, error)) ([]*pb.Fate, error) {
-	all := make([]*pb.Fate, len(blobs))
+// statuses asks until every blob has an answer. A group answers for the range of the first key.
+func (c *Client) statuses(ctx context.Context, blobs []store.Owned, ask func(*pb.MetaBlobStatuses) ([]byte, error)) ([]*pb.BlobStatus, error) {
+	all := make([]*pb.BlobStatus, len(blobs))
 	for first := 0; first < len(blobs) && ctx.Err() == nil; first++ {
 		if all[first] != nil {
 			continue
 		}
-		q, places := fatesQuery(blobs, all, first)
+		q, places := statusQuery(blobs, all, first)
 		raw, err := ask(q)
 		if isAbsent(err) {
-			state := pb.Fate_PENDING
+			state := pb.BlobStatus_PENDING
 			if isDeleted(err) {
-				state = pb.Fate_DEAD
+				state = pb.BlobStatus_DEAD
 			}
 			for _, i := range slices.Concat(places...) {
-				all[i] = &pb.Fate{State: state}
+				all[i] = &pb.BlobStatus{State: state}
 			}
 			continue
 		} else if err != nil {
 			return nil, err
 		}
-		var reply pb.MetaFatesReply
-		if proto.Unmarshal(raw, &reply) != nil || len(reply.Keys) != len(places) || len(reply.Keys[0].Fates) == 0 {
+		var reply pb.MetaBlobStatusesReply
+		if proto.Unmarshal(raw, &reply) != nil || len(reply.Keys) != len(places) || len(reply.Keys[0].Statuses) == 0 {
 			return nil, store.Errorf(store.KindInternal, "ask for blobs", "the reply is malformed")
 		}
 		for k, of := range reply.Keys {
-			for j := range min(len(of.Fates), len(places[k])) {
-				all[places[k][j]] = of.Fates[j]
+			for j := range min(len(of.Statuses), len(places[k])) {
+				all[places[k][j]] = of.Statuses[j]
 			}
 		}
 	}
 	return all, ctx.Err()
 }
 
-// fatesQuery asks for the open blobs of the first one's namespace. places are their indexes, by key.
-func fatesQuery(blobs []store.Owned, known []*pb.Fate, first int) (q *pb.MetaFates, places [][]int) {
-	q = &pb.MetaFates{Ns: uint64(blobs[first].NS)}
+// statusQuery asks for the open blobs of the first one's namespace. places are their indexes, by key.
+func statusQuery(blobs []store.Owned, known []*pb.BlobStatus, first int) (q *pb.MetaBlobStatuses, places [][]int) {
+	q = &pb.MetaBlobStatuses{Ns: uint64(blobs[first].NS)}
 	keys := map[string]int{}
 	for i := first; i < len(blobs); i++ {
 		b := &blobs[i]
@@ -118,8 +118,10 @@ func (c *Client) usedPack(ctx context.Context, directory []byte, pack store.Blob
 	if err != nil {
 		return false, err
 	}
-	all, err := c.Fates(ctx, members)
-	return slices.ContainsFunc(all, func(f *pb.Fate) bool { return f.GetState() == pb.Fate_MOVABLE || f.GetState() == pb.Fate_PINNED }), err
+	all, err := c.BlobStatuses(ctx, members)
+	return slices.ContainsFunc(all, func(f *pb.BlobStatus) bool {
+		return f.GetState() == pb.BlobStatus_MOVABLE || f.GetState() == pb.BlobStatus_PINNED
+	}), err
 }
 
 // resolvePack is [Client.resolve] for a pack: it is dead if all its members are.

@@ -21,7 +21,7 @@
 //
 // The root's directory decides, and each change raises the namespace's version.
 // A group follows with Reshape, which brings it a later version than it has; its
-// leader's [Steward] sees to that. So a split or a merge is one command of the
+// leader's [RangeReconciler] sees to that. So a split or a merge is one command of the
 // root, and no request waits for it. A move has these steps (move.go):
 //
 //  1. The root notes the target. That version names the attempt.
@@ -37,7 +37,7 @@
 // After an error before 6, the root takes the target off the range, and the
 // reshapes thaw the source and empty the target. A new leader of the source
 // begins again at 1: the earlier attempt can then no longer ingest, freeze or
-// commit. After 6 each steward does its part of 7 by itself.
+// commit. After 6 each reconciler does its part of 7 by itself.
 //
 // # How a row comes to refer to a blob
 //

@@ -22,7 +22,7 @@ const (
 )
 
 // move carries out the move that a row of the directory names. The steps are in the package comment.
-func (s *Steward) move(ctx context.Context, g *replica, row *pb.RangeRow) error {
+func (s *RangeReconciler) move(ctx context.Context, g *replica, row *pb.RangeRow) error {
 	row, err := s.client.root.BeginMove(ctx, row, row.To)
 	if err != nil {
 		return err
@@ -54,7 +54,7 @@ func (s *Steward) move(ctx context.Context, g *replica, row *pb.RangeRow) error 
 }
 
 // handOver copies the range, freezes it, and commits the move.
-func (s *Steward) handOver(ctx context.Context, g *replica, row *pb.RangeRow) (frozenAt time.Time, err error) {
+func (s *RangeReconciler) handOver(ctx context.Context, g *replica, row *pb.RangeRow) (frozenAt time.Time, err error) {
 	c, err := s.prepare(ctx, g, row)
 	if err != nil {
 		return frozenAt, err
@@ -90,7 +90,7 @@ func (s *Steward) handOver(ctx context.Context, g *replica, row *pb.RangeRow) (f
 }
 
 // prepare tells both groups of the move.
-func (s *Steward) prepare(ctx context.Context, g *replica, row *pb.RangeRow) (*copier, error) {
+func (s *RangeReconciler) prepare(ctx context.Context, g *replica, row *pb.RangeRow) (*copier, error) {
 	ns := store.NS(row.Ns)
 	for _, group := range []uint32{row.Group, row.To} {
 		if err := s.client.Reshape(ctx, ns, group); err != nil {
@@ -109,7 +109,7 @@ func (s *Steward) prepare(ctx context.Context, g *replica, row *pb.RangeRow) (*c
 	}), nil
 }
 
-func (s *Steward) freezeAndSend(ctx context.Context, g *replica, c *copier) error {
+func (s *RangeReconciler) freezeAndSend(ctx context.Context, g *replica, c *copier) error {
 	ctx, cancel := context.WithTimeout(ctx, maxFrozen)
 	defer cancel()
 	freeze := &pb.MetaFreeze{Ns: uint64(c.tap.rng.ns), Move: c.tap.rng.move}

@@ -72,7 +72,7 @@ func NewServer(h *raftgroup.Host, view *root.View, f fabric.Fabric, log *slog.Lo
 	rpc.MetaUsed.Handle(f, s.used)
 	rpc.MetaKept.Handle(f, s.kept)
 	rpc.MetaExpected.Handle(f, s.expected)
-	rpc.MetaFates.Handle(f, s.fates)
+	rpc.MetaBlobStatuses.Handle(f, s.statuses)
 	rpc.MetaSurvey.Handle(f, s.survey)
 	rpc.MetaLayouts.Handle(f, s.layouts)
 	return s

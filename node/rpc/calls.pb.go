@@ -351,10 +351,10 @@ var (
 		Number: 0x0304, name: "Meta.Expected", plainStream: false,
 		request: protoCodec[*pb.MetaAskRequest](), reply: bytesCodec,
 	}
-	// MetaFates returns the state of small blobs. The query is a MetaFates and the reply a
-	// MetaFatesReply, as in the command that settles them.
-	MetaFates = &Method[*pb.MetaAskRequest, []byte]{
-		Number: 0x0309, name: "Meta.Fates", plainStream: false,
+	// MetaBlobStatuses returns the state of small blobs. The query is a MetaBlobStatuses and the reply a
+	// MetaBlobStatusesReply, as in the command that settles them.
+	MetaBlobStatuses = &Method[*pb.MetaAskRequest, []byte]{
+		Number: 0x0309, name: "Meta.BlobStatuses", plainStream: false,
 		request: protoCodec[*pb.MetaAskRequest](), reply: bytesCodec,
 	}
 	// MetaKept returns one byte: 1 if something outside the key's rows may name the blob. It needs

@@ -10,10 +10,10 @@ import (
 
 // Reads tells which dead blobs the reads that run in the cluster may still need.
 type Reads struct {
-	// Horizon is a time on the caller's monotonic clock. A blob that had no reference
+	// Watermark is a time on the caller's monotonic clock. A blob that had no reference
 	// before then is needed by no read, unless it is in Blobs.
-	Horizon time.Time
-	Blobs   map[store.BlobID]bool
+	Watermark time.Time
+	Blobs     map[store.BlobID]bool
 }
 
 // Reads asks every node that is not down for its reads. It fails unless all answer.
@@ -33,6 +33,6 @@ func (m *Meter) Reads(ctx context.Context) (Reads, error) {
 			out.Blobs[b] = true
 		}
 	}
-	out.Horizon = sent.Add(-oldest)
+	out.Watermark = sent.Add(-oldest)
 	return out, nil
 }

@@ -104,9 +104,9 @@ func (s *looseScan) take(ctx context.Context, d *disk.Disk, page []disk.Entry) e
 	}
 	asking, cancel := context.WithTimeout(ctx, repackTimeout)
 	defer cancel()
-	fates, err := s.w.cfg.Rows.Fates(asking, blobs)
+	statuses, err := s.w.cfg.Rows.BlobStatuses(asking, blobs)
 	if err != nil {
 		return err
 	}
-	return s.addMovable(ctx, blobs, fates)
+	return s.addMovable(ctx, blobs, statuses)
 }

@@ -45,13 +45,13 @@ func sizeOf(blobs []movable) (n int) {
 }
 
 // addMovable takes those of some blobs that are movable, and writes the packs that are full then.
-func (p *packer) addMovable(ctx context.Context, blobs []store.Owned, fates []*pb.Fate) error {
+func (p *packer) addMovable(ctx context.Context, blobs []store.Owned, statuses []*pb.BlobStatus) error {
 	if p.waiting == nil {
 		p.waiting = map[store.Class][]movable{}
 	}
-	for i, f := range fates {
+	for i, f := range statuses {
 		class, ref := store.Class(f.Class), store.Ref{Blob: blobs[i].Blob, Len: f.Len, CRC: f.Crc}
-		if f.State == pb.Fate_MOVABLE && !slices.ContainsFunc(p.waiting[class], func(m movable) bool { return m.ref == ref }) {
+		if f.State == pb.BlobStatus_MOVABLE && !slices.ContainsFunc(p.waiting[class], func(m movable) bool { return m.ref == ref }) {
 			p.waiting[class] = append(p.waiting[class], movable{blobs[i].Owner, ref})
 		}
 	}

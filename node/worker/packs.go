@@ -69,21 +69,21 @@ func (w *Worker) endMembers(ctx context.Context, g *raftgroup.Group, s *GroupSta
 // examine retires a pack whose members are all dead. It gives the live ones to p if they are less than half,
 // or if the pack is loose: kept as copies.
 func (w *Worker) examine(ctx context.Context, pack store.BlobID, p *packer, loose bool) error {
-	members, fates, err := w.membersOf(ctx, pack, loose)
+	members, statuses, err := w.membersOf(ctx, pack, loose)
 	if err != nil || len(members) == 0 {
 		return err
 	}
-	in := func(s pb.Fate_State) bool {
-		return slices.ContainsFunc(fates, func(f *pb.Fate) bool { return f.State == s })
+	in := func(s pb.BlobStatus_State) bool {
+		return slices.ContainsFunc(statuses, func(f *pb.BlobStatus) bool { return f.State == s })
 	}
 	switch {
-	case in(pb.Fate_PINNED) || in(pb.Fate_PENDING):
+	case in(pb.BlobStatus_PINNED) || in(pb.BlobStatus_PENDING):
 		return nil // copying the others would free nothing
-	case in(pb.Fate_MOVABLE) && !loose && !w.cfg.Blobs.CanRepack(p.reserve):
+	case in(pb.BlobStatus_MOVABLE) && !loose && !w.cfg.Blobs.CanRepack(p.reserve):
 		return nil // the orphan scan comes by again
-	case in(pb.Fate_MOVABLE):
-		return p.addMovable(ctx, members, fates)
-	case in(pb.Fate_RETAINED) && !p.reserve:
+	case in(pb.BlobStatus_MOVABLE):
+		return p.addMovable(ctx, members, statuses)
+	case in(pb.BlobStatus_RETAINED) && !p.reserve:
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, examineTimeout)
@@ -92,8 +92,8 @@ func (w *Worker) examine(ctx context.Context, pack store.BlobID, p *packer, loos
 	return w.cfg.Rows.Retire(ctx, pack)
 }
 
-// membersOf returns the members of a pack with their settled fates, or none if it is gone or is to stay.
-func (w *Worker) membersOf(ctx context.Context, pack store.BlobID, loose bool) ([]store.Owned, []*pb.Fate, error) {
+// membersOf returns the members of a pack with their settled statuses, or none if it is gone or is to stay.
+func (w *Worker) membersOf(ctx context.Context, pack store.BlobID, loose bool) ([]store.Owned, []*pb.BlobStatus, error) {
 	ctx, cancel := context.WithTimeout(ctx, examineTimeout)
 	defer cancel()
 	o, err := w.cfg.Blobs.Owner(ctx, pack)
@@ -104,19 +104,19 @@ func (w *Worker) membersOf(ctx context.Context, pack store.BlobID, loose bool) (
 	if err != nil {
 		return nil, nil, err
 	}
-	fates, err := w.cfg.Rows.Fates(ctx, members)
+	statuses, err := w.cfg.Rows.BlobStatuses(ctx, members)
 	if err != nil {
 		return nil, nil, err
 	}
 	var pending []store.Owned
 	var all, live uint32
 	for i, m := range members {
-		switch all += m.Len; fates[i].State {
-		case pb.Fate_PINNED:
+		switch all += m.Len; statuses[i].State {
+		case pb.BlobStatus_PINNED:
 			return nil, nil, nil
-		case pb.Fate_MOVABLE:
+		case pb.BlobStatus_MOVABLE:
 			live += m.Len
-		case pb.Fate_PENDING:
+		case pb.BlobStatus_PENDING:
 			pending = append(pending, m)
 		}
 	}
@@ -124,10 +124,10 @@ func (w *Worker) membersOf(ctx context.Context, pack store.BlobID, loose bool) (
 		return nil, nil, nil
 	}
 	settled, err := w.cfg.Rows.Settle(ctx, pending)
-	for i := 0; i < len(fates) && err == nil; i++ {
-		if fates[i].State == pb.Fate_PENDING {
-			fates[i], settled = settled[0], settled[1:]
+	for i := 0; i < len(statuses) && err == nil; i++ {
+		if statuses[i].State == pb.BlobStatus_PENDING {
+			statuses[i], settled = settled[0], settled[1:]
 		}
 	}
-	return members, fates, err
+	return members, statuses, err
 }

@@ -64,7 +64,7 @@ func (w *Worker) reclaimEarly(ctx context.Context, g *raftgroup.Group, s *GroupS
 	}
 	reads, readsErr := running()
 	if readsErr != nil {
-		reads.Blobs = last.needed // and the zero horizon keeps everything
+		reads.Blobs = last.needed // and the zero watermark keeps everything
 	}
 	next.needed, next.dead = reads.Blobs, map[store.BlobID]time.Time{}
 	rows, err := queued(g, func(r meta.Deletion) bool {
@@ -87,7 +87,7 @@ func (w *Worker) reclaimEarly(ctx context.Context, g *raftgroup.Group, s *GroupS
 		if next.waiting.IsZero() || since.Before(next.waiting) {
 			next.waiting = since
 		}
-		if since.Before(reads.Horizon) {
+		if since.Before(reads.Watermark) {
 			free = append(free, r)
 		}
 	}

@@ -30,8 +30,8 @@ func (w *Worker) deleteUnread(ctx context.Context, topo *placement.Topology, pg 
 	}
 	free, held := u.blobs, []store.BlobID(nil)
 	if len(free) > 0 && w.cfg.Space != nil && w.cfg.Clock().Before(u.limit) {
-		reads, _ := w.cfg.Space.Reads(ctx) // without an answer, the zero horizon holds everything
-		needed := func(b store.BlobID) bool { return !u.found.Before(reads.Horizon) || reads.Blobs[b] }
+		reads, _ := w.cfg.Space.Reads(ctx) // without an answer, the zero watermark holds everything
+		needed := func(b store.BlobID) bool { return !u.found.Before(reads.Watermark) || reads.Blobs[b] }
 		free = slices.DeleteFunc(slices.Clone(u.blobs), needed)
 		held = slices.DeleteFunc(u.blobs, func(b store.BlobID) bool { return !needed(b) })
 	}

@@ -301,9 +301,9 @@ func testOnlyAProvenDeletionMakesBlobsDead(t *testing.T) {
 	dead := func(ns store.NS) bool {
 		dead, _, err := rows.Resolve(t.Context(), ns, []byte("k"), blob)
 		require.NoError(t, err)
-		fates, err := rows.Settle(t.Context(), []store.Owned{{Owner: store.Owner{NS: ns, Key: []byte("k")}, Blob: blob}})
+		statuses, err := rows.Settle(t.Context(), []store.Owned{{Owner: store.Owner{NS: ns, Key: []byte("k")}, Blob: blob}})
 		require.NoError(t, err)
-		require.Equal(t, dead, fates[0].State.String() == "DEAD")
+		require.Equal(t, dead, statuses[0].State.String() == "DEAD")
 		return dead
 	}
 	require.False(t, dead(lost), "the loss is not accepted")

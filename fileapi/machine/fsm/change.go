@@ -30,8 +30,8 @@ type change struct {
 	data    data
 	recalls []*inode // leases of others that are in the way
 	holders []holder
-	newest  *newestRec // see snapshots
-	ledger  *ledgerRec // see debtTo
+	newest  *newestRec       // see snapshots
+	pending *pendingUsageRec // see deltaOf
 	owners  []*owner
 }
 

@@ -15,7 +15,7 @@ import (
 
 // projections are the shared columns. Each returns what a copy has of a row; changes of the rest stay in the root's range.
 var projections = map[store.Col]func(row []byte) ([]byte, error){
-	machine.ColNewest: nil, machine.ColTrashTime: nil, machine.ColCompaction: nil, machine.ColHorizon: nil,
+	machine.ColNewest: nil, machine.ColTrashTime: nil, machine.ColCompaction: nil, machine.ColOrphanEpoch: nil,
 	machine.ColSession: projection(func(r *sessionRec) { *r = sessionRec{over: r.over, protected: r.protected} }),
 	machine.ColFS:      projection(func(r *fsRec) { *r = fsRec{ended: r.ended} }),
 }

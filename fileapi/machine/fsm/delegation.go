@@ -53,15 +53,15 @@ func applyDelegate(x *machine.Delegate, c *change) (machine.Wirer, error) {
 // if no limit of that kind applies.
 func (c *change) anyLimit(dir machine.Ino, uid uint32) (machine.Usage, error) {
 	var limit machine.Usage
-	if known, err := c.debtTo(debtee{uid: uid}); err != nil {
+	if known, err := c.deltaOf(usageScope{uid: uid}); err != nil {
 		return limit, err
 	} else if known != nil {
 		limit = known.limit
-	} else if limit, err = c.limitsOf(debtee{uid: uid}); err != nil {
+	} else if limit, err = c.limitsOf(usageScope{uid: uid}); err != nil {
 		return limit, err
 	}
 	for {
-		if known, err := c.debtTo(debtee{dir: dir}); err != nil {
+		if known, err := c.deltaOf(usageScope{dir: dir}); err != nil {
 			return limit, err
 		} else if known != nil {
 			return limit.Larger(known.limit), nil

@@ -101,7 +101,7 @@ func (e *env) freeOrphans() {
 	}
 }
 
-// ranges checks the rows of regions and ranges, and takes what ledgers owe into account.
+// ranges checks the rows of regions and ranges, and takes pending usage into account.
 func (a *audit) ranges() {
 	at := map[store.Col]int{machine.ColOrphan: 8, machine.ColTrash: 8, machine.ColKept: 8, machine.ColCandidate: 0, machine.ColHeld: 9}
 	for col, offset := range at {
@@ -127,16 +127,16 @@ func (a *audit) ranges() {
 		require.NoError(a.t, err)
 		require.Contains(a.t, l.keys, key)
 	})
-	a.each(machine.ColLedger, func(_ machine.Ino, _, value []byte) {
-		var r ledgerRec
+	a.each(machine.ColPendingUsage, func(_ machine.Ino, _, value []byte) {
+		var r pendingUsageRec
 		a.decode(value, &r)
-		for _, d := range r.debts {
+		for _, d := range r.deltas {
 			a.post(d)
 		}
 	})
 }
 
-func (a *audit) post(d *debt) {
+func (a *audit) post(d *usageDelta) {
 	if d.dir == 0 {
 		u, err := a.v.user(d.uid)
 		require.NoError(a.t, err)
@@ -157,6 +157,6 @@ func (a *audit) post(d *debt) {
 	}
 }
 
-func (a *audit) withinLimit(d *debt, limit machine.Usage) {
+func (a *audit) withinLimit(d *usageDelta, limit machine.Usage) {
 	require.False(a.t, limit.Bytes > 0 && d.bytes > 0 || limit.Inodes > 0 && d.inodes > 0, "%+v is owed under the limit %+v", d, limit)
 }

@@ -97,7 +97,7 @@ func readUsers(x *machine.AskUsers, v view) (machine.Wirer, error) {
 	if err != nil {
 		return nil, err
 	}
-	out.List, err = v.addDebts(out.List, x.From, len(out.List) == 0 || len(out.List) < int(x.Max))
+	out.List, err = v.addDeltas(out.List, x.From, len(out.List) == 0 || len(out.List) < int(x.Max))
 	out.List = out.List[:min(len(out.List), int(x.Max))]
 	return out, err
 }

@@ -132,8 +132,8 @@ func rowFormats() []wiretest.Format {
 		bornFormat("entry behind a snapshot", &machine.EntryRec{Ino: machine.Root + 1, Typ: machine.TypeFile, Cookie: 3}, 300),
 		rowFormat("compaction", &machine.Compaction{Worker: 1, Round: 300, Touched: 2, Indexed: true, Next: machine.Place{Ino: machine.Root + 1, Chunk: 3}}), rowFormat("candidate", &candidateRec{300, 50}),
 		rowFormat("layout", &machine.Layout{First: machine.RegionSize, Split: true}), rowFormat("allocator", &allocatorRec{2 * machine.Root, machine.RegionSize}),
-		rowFormat("copies", &copiesRec{[]machine.Ino{machine.RegionSize, 2 * machine.RegionSize}}), rowFormat("horizon", &horizonRec{300, 2}),
-		rowFormat("ledger", &ledgerRec{debts: []*debt{{debtee{dir: machine.Root}, -300, 1, machine.Usage{Bytes: 400, Inodes: 0}, true}, {debtee: debtee{uid: 7}, bytes: 300}}}),
+		rowFormat("copies", &copiesRec{[]machine.Ino{machine.RegionSize, 2 * machine.RegionSize}}), rowFormat("horizon", &orphanEpochRec{300, 2}),
+		rowFormat("ledger", &pendingUsageRec{deltas: []*usageDelta{{usageScope{dir: machine.Root}, -300, 1, machine.Usage{Bytes: 400, Inodes: 0}, true}, {usageScope: usageScope{uid: 7}, bytes: 300}}}),
 	}
 }
 
@@ -202,7 +202,7 @@ var samples = map[machine.Opcode]machine.Wirer{
 	machine.QueryCandidates: &machine.ListCandidates{From: testKey, Before: 300, Percent: 50}, machine.QueryBlobUse: &machine.AskBlobUse{BlobKey: testKey, From: machine.Place{Ino: machine.Root + 1, Chunk: 2}},
 
 	machine.OpDivide: &machine.Divide{}, machine.OpReserveIn: &machine.ReserveIn{Session: 1, Region: machine.RegionSize, Count: 32}, machine.QueryLayout: &machine.AskLayout{},
-	machine.OpSurvey: &machine.Survey{Sweep: true}, machine.OpTidy: &machine.Tidy{Chores: machine.Chores{Session: 1, Before: 2, Snapshot: 3, Now: 300}}, machine.OpConclude: &machine.Conclude{Chores: machine.Chores{Session: 1, Before: 2, Snapshot: 3, Now: 300}, Waiting: true},
+	machine.OpSurvey: &machine.Survey{Sweep: true}, machine.OpTidy: &machine.Tidy{ReapPlan: machine.ReapPlan{Session: 1, Before: 2, Snapshot: 3, Now: 300}}, machine.OpConclude: &machine.Conclude{ReapPlan: machine.ReapPlan{Session: 1, Before: 2, Snapshot: 3, Now: 300}, Waiting: true},
 }
 
 func messageFormats(t require.TestingT) []wiretest.Format {

@@ -167,7 +167,7 @@ func (*Machine) Split(tx store.Txn, at []byte) error {
 	return protocol.Split(tx, at)
 }
 
-// Merge implements [store.Splitter]. The second range's copies and ledger stay valid where they are.
+// Merge implements [store.Splitter]. The second range's copies and pending usage stay valid where they are.
 func (*Machine) Merge(tx store.Txn, at []byte) error {
 	tx.Delete(machine.ColLayout, at, nil)
 	return protocol.Merge(tx, at)

@@ -163,9 +163,9 @@ func TestDirectoryThatMovesUnderALimit(t *testing.T) {
 	})
 }
 
-func TestLedgerIsBounded(t *testing.T) {
+func TestPendingUsageIsBounded(t *testing.T) {
 	inRanges(t, func(t *testing.T, e *ranged) {
-		const users = 3 * maxDebts
+		const users = 3 * maxDeltas
 		for uid := range uint32(users) {
 			_, err := e.c.Make(ctx, &machine.Make{Caller: e.as(1 + uid), Dir: e.a, Name: fmt.Sprint(uid), Type: machine.TypeFile})
 			require.NoError(t, err)

@@ -7,10 +7,10 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
-// eachDebt calls f for what the ledgers of all ranges owe.
-func (v view) eachDebt(f func(*debt) error) error {
-	return v.eachLedger(func(_ machine.Ino, l *ledgerRec) error {
-		for _, d := range l.debts {
+// eachDelta calls f for the pending usage of all ranges.
+func (v view) eachDelta(f func(*usageDelta) error) error {
+	return v.eachPendingUsage(func(_ machine.Ino, l *pendingUsageRec) error {
+		for _, d := range l.deltas {
 			if d.bytes == 0 && d.inodes == 0 {
 				continue
 			}
@@ -22,10 +22,10 @@ func (v view) eachDebt(f func(*debt) error) error {
 	})
 }
 
-// usageBelow returns what is below a directory, with what ledgers owe it.
+// usageBelow returns what is below a directory, with its pending usage.
 func (v view) usageBelow(dir *machine.InodeRec) (machine.Usage, error) {
 	used := dir.Below
-	err := v.eachDebt(func(d *debt) (err error) {
+	err := v.eachDelta(func(d *usageDelta) (err error) {
 		counts := d.dir != 0
 		if counts && dir.Ino != machine.Root {
 			counts, err = v.dirBelow(d.dir, dir.Ino)
@@ -38,8 +38,8 @@ func (v view) usageBelow(dir *machine.InodeRec) (machine.Usage, error) {
 	return used.Sane(), err
 }
 
-// addDebts adds what ledgers owe to a page of users that begins at one. Unless it is the last, it ends with its last user.
-func (v view) addDebts(page []machine.User, from uint32, last bool) ([]machine.User, error) {
+// addDeltas adds pending usage to a page of users that begins at one. Unless it is the last, it ends with its last user.
+func (v view) addDeltas(page []machine.User, from uint32, last bool) ([]machine.User, error) {
 	if v.ranges == nil {
 		return page, nil
 	}
@@ -47,7 +47,7 @@ func (v view) addDebts(page []machine.User, from uint32, last bool) ([]machine.U
 	for _, u := range page {
 		users[u.UID] = u.Space
 	}
-	err := v.eachDebt(func(d *debt) error {
+	err := v.eachDelta(func(d *usageDelta) error {
 		if d.dir == 0 && d.uid >= from && (last || d.uid <= page[len(page)-1].UID) {
 			s := users[d.uid]
 			s.Used.Add(d.bytes, d.inodes)

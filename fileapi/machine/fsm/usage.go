@@ -36,7 +36,7 @@ func (c *change) settle() error {
 			continue
 		}
 		for at := x.dir; ; {
-			if owed, err := c.owe(debtee{dir: at}, x.bytes, x.inodes); err != nil {
+			if owed, err := c.addPending(usageScope{dir: at}, x.bytes, x.inodes); err != nil {
 				return err
 			} else if owed {
 				break
@@ -60,7 +60,7 @@ func (c *change) settle() error {
 	if err := c.checkLimits(); err != nil {
 		return err
 	}
-	if err := c.settleLedger(); err != nil {
+	if err := c.settlePendingUsage(); err != nil {
 		return err
 	}
 	for _, u := range c.owners {
@@ -128,7 +128,7 @@ func (c *change) checkLimits() error {
 		}
 	}
 	if len(all) > 0 {
-		err = c.postLedgers()
+		err = c.postPendingUsage()
 	}
 	for _, x := range all {
 		if err == nil && exceeds(x.was, *x.now, x.limit) {
@@ -197,7 +197,7 @@ func (c *change) settleUsers() error {
 		if x.bytes == 0 && x.inodes == 0 {
 			continue
 		}
-		if owed, err := c.owe(debtee{uid: x.uid}, x.bytes, x.inodes); err != nil {
+		if owed, err := c.addPending(usageScope{uid: x.uid}, x.bytes, x.inodes); err != nil {
 			return err
 		} else if owed {
 			continue

@@ -11,14 +11,14 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-func (b *bench) settle(key string, blob store.BlobID) pb.Fate_State {
-	raw, err := b.do(&pb.MetaCommand{Cmd: &pb.MetaCommand_Settle{Settle: &pb.MetaFates{
+func (b *bench) settle(key string, blob store.BlobID) pb.BlobStatus_State {
+	raw, err := b.do(&pb.MetaCommand{Cmd: &pb.MetaCommand_Settle{Settle: &pb.MetaBlobStatuses{
 		Ns: uint64(benchNS), Keys: []*pb.KeyBlobs{{Key: []byte(key), Blobs: blob[:]}},
 	}}})
 	require.NoError(b.t, err)
-	var reply pb.MetaFatesReply
+	var reply pb.MetaBlobStatusesReply
 	require.NoError(b.t, proto.Unmarshal(raw, &reply))
-	return reply.Keys[0].Fates[0].State
+	return reply.Keys[0].Statuses[0].State
 }
 
 func TestMemberIsDeadOnlyIfNoCommandCanReferToIt(t *testing.T) {
@@ -26,14 +26,14 @@ func TestMemberIsDeadOnlyIfNoCommandCanReferToIt(t *testing.T) {
 	pack := b.blob(store.PackSeq(1, store.PackUnit))
 	used, late := pack.Member(0), pack.Member(64)
 	require.NoError(t, b.refer("k", used, 0))
-	require.Equal(t, pb.Fate_PINNED, b.settle("k", used))
+	require.Equal(t, pb.BlobStatus_PINNED, b.settle("k", used))
 	require.NoError(t, b.run(opUnref, "k", nil))
-	require.Equal(t, pb.Fate_DEAD, b.settle("k", used))
+	require.Equal(t, pb.BlobStatus_DEAD, b.settle("k", used))
 
 	b.advance(11 * time.Hour)
-	require.Equal(t, pb.Fate_PENDING, b.settle("l", late))
+	require.Equal(t, pb.BlobStatus_PENDING, b.settle("l", late))
 	b.advance(time.Hour)
-	require.Equal(t, pb.Fate_DEAD, b.settle("l", late))
+	require.Equal(t, pb.BlobStatus_DEAD, b.settle("l", late))
 	require.Equal(t, store.KindTooOld, store.KindOf(b.refer("l", late, 0)))
 }
 
@@ -63,12 +63,12 @@ func TestRepackedBlobsAreRetainedForADay(t *testing.T) {
 	b.advance(24 * time.Hour)
 	dead, _ := b.resolve("c", blobs["c"])
 	require.False(t, dead)
-	require.Equal(t, pb.Fate_RETAINED, b.settle("l", pack.Member(64)))
+	require.Equal(t, pb.BlobStatus_RETAINED, b.settle("l", pack.Member(64)))
 	for _, d := range b.queued() {
 		require.Greater(t, int64(d.Due), store.Time(b.now.Load()).CreatedSeconds())
 	}
 	b.advance(6 * time.Hour)
 	dead, _ = b.resolve("c", blobs["c"])
 	require.True(t, dead)
-	require.Equal(t, pb.Fate_DEAD, b.settle("m", blobs["m"]))
+	require.Equal(t, pb.BlobStatus_DEAD, b.settle("m", blobs["m"]))
 }

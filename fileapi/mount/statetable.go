@@ -5,7 +5,7 @@ import (
 	"github.com/cairn-storage/cairn/internal/handover"
 )
 
-// The kinds of records that a mount keeps in [Config.Ledger], for [Recover]. Only the same binary
+// The kinds of records that a mount keeps in [Config.StateTable], for [Recover]. Only the same binary
 // reads them. Numbers from 32 on belong to package fusefs.
 const (
 	recordSession = 1 + iota // {session}
@@ -29,23 +29,23 @@ func bit(b bool) uint64 {
 func inodeKey(kind uint64, n machine.Ino) handover.Key { return handover.Key{Kind: kind, A: uint64(n)} }
 
 func (s *session) recordLocked() {
-	s.fs.cfg.Ledger.Set(handover.Key{Kind: recordSession}, handover.Value{uint64(s.number)})
+	s.fs.cfg.StateTable.Set(handover.Key{Kind: recordSession}, handover.Value{uint64(s.number)})
 }
 
 func (b *behind) recordLocked() {
-	b.fs.cfg.Ledger.Set(handover.Key{Kind: recordQueue}, handover.Value{b.early.acknowledged, b.ended, bit(b.early.lost != nil)})
+	b.fs.cfg.StateTable.Set(handover.Key{Kind: recordQueue}, handover.Value{b.early.acknowledged, b.ended, bit(b.early.lost != nil)})
 }
 
 func (t *inodes) recordDroppedLocked() {
 	if t.dropped != nil {
-		t.fs.cfg.Ledger.Set(handover.Key{Kind: recordDropped}, handover.Value{})
+		t.fs.cfg.StateTable.Set(handover.Key{Kind: recordDropped}, handover.Value{})
 	}
 }
 
 // closedLocked notes an inode that is to be announced closed.
 func (t *inodes) closedLocked(n machine.Ino) {
 	t.closed[n] = struct{}{}
-	t.fs.cfg.Ledger.Set(inodeKey(recordClosed, n), handover.Value{})
+	t.fs.cfg.StateTable.Set(inodeKey(recordClosed, n), handover.Value{})
 }
 
 // recordLocked is called before a change is acknowledged. Pieces that fail stop being pending and
@@ -55,7 +55,7 @@ func (n *inode) recordLocked() {
 	if n.mu.last != nil {
 		last = n.mu.last.seq
 	}
-	n.fs.cfg.Ledger.Set(inodeKey(recordInode, n.no), handover.Value{
+	n.fs.cfg.StateTable.Set(inodeKey(recordInode, n.no), handover.Value{
 		uint64(n.mu.errs)<<1 | bit(len(n.mu.pieces) > 0), uint64(n.mu.era), uint64(n.mu.reported), last, bit(n.mu.temporary),
 	})
 }
@@ -73,7 +73,7 @@ func (h *handle) record() {
 		h.id = h.fs.serial.Add(1)
 	}
 	h.recorded = h.errs
-	h.fs.cfg.Ledger.Set(h.key(), handover.Value{
+	h.fs.cfg.StateTable.Set(h.key(), handover.Value{
 		uint64(h.flags), uint64(h.who.UID)<<32 | uint64(h.who.GID), uint64(h.era), uint64(h.errs), bit(h.uncreated != nil),
 	})
 }
@@ -86,7 +86,7 @@ func (o lockOwner) key(n machine.Ino) handover.Key {
 func (l *locks) forgetRecords() {
 	l.Lock()
 	defer l.Unlock()
-	l.fs.cfg.Ledger.DeleteFunc(func(k handover.Key) bool {
+	l.fs.cfg.StateTable.DeleteFunc(func(k handover.Key) bool {
 		_, held := l.held[machine.Ino(k.A)][lockOwner{k.B, k.Kind == recordFlock}]
 		return (k.Kind == recordLock || k.Kind == recordFlock) && !held
 	})
@@ -95,6 +95,6 @@ func (l *locks) forgetRecords() {
 // recordWait notes a lock that may be in its inode's queue, until done is called.
 func (fs *FS) recordWait(x *machine.SetLock) (done func()) {
 	k, l := handover.Key{Kind: recordWait, A: fs.serial.Add(1), B: uint64(x.Ino)}, &x.Lock
-	fs.cfg.Ledger.Set(k, handover.Value{l.Owner, l.Start, l.End, uint64(l.Kind)<<1 | bit(l.Write), uint64(l.PID)})
-	return func() { fs.cfg.Ledger.Delete(k) }
+	fs.cfg.StateTable.Set(k, handover.Value{l.Owner, l.Start, l.End, uint64(l.Kind)<<1 | bit(l.Write), uint64(l.PID)})
+	return func() { fs.cfg.StateTable.Delete(k) }
 }

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// A steward looks after each change of the map, but no more often than every minLook, and every
+	// A reconciler looks after each change of the map, but no more often than every minLook, and every
 	// maxLook for groups that it has begun to lead.
 	minLook = 10 * time.Millisecond
 	maxLook = time.Second
@@ -25,9 +25,9 @@ const (
 	deletedLook = time.Minute
 )
 
-// Steward makes the groups that this node leads follow the root's range directory. It reshapes their
+// RangeReconciler makes the groups that this node leads follow the root's range directory. It reshapes their
 // ranges, and carries out their moves, one at a time for each group.
-type Steward struct {
+type RangeReconciler struct {
 	server    *Server
 	client    *Client
 	log       *slog.Logger
@@ -44,13 +44,13 @@ type task struct {
 	moves bool
 }
 
-// NewSteward returns the steward of a node. hook is nil but in tests.
-func NewSteward(s *Server, c *Client, hook killpoint.Hook) *Steward {
-	return &Steward{server: s, client: c, log: s.log, killpoint: hook, warnings: rate.Sometimes{First: 10, Interval: 10 * time.Second}}
+// NewRangeReconciler returns the reconciler of a node. hook is nil but in tests.
+func NewRangeReconciler(s *Server, c *Client, hook killpoint.Hook) *RangeReconciler {
+	return &RangeReconciler{server: s, client: c, log: s.log, killpoint: hook, warnings: rate.Sometimes{First: 10, Interval: 10 * time.Second}}
 }
 
 // Run works until ctx ends.
-func (s *Steward) Run(ctx context.Context) {
+func (s *RangeReconciler) Run(ctx context.Context) {
 	defer s.running.Wait()
 	for lookedAll := time.Now(); ctx.Err() == nil; {
 		_, changed := s.server.view.Epoch()
@@ -74,7 +74,7 @@ func (s *Steward) Run(ctx context.Context) {
 }
 
 // look starts what there is to do for a group, and reports whether there is anything.
-func (s *Steward) look(ctx context.Context, g *replica, all bool) (work bool) {
+func (s *RangeReconciler) look(ctx context.Context, g *replica, all bool) (work bool) {
 	id, view := uint32(g.ID()), s.server.view
 	var behind []store.NS
 	var move *pb.RangeRow
@@ -119,7 +119,7 @@ func (s *Steward) look(ctx context.Context, g *replica, all bool) (work bool) {
 }
 
 // start runs a task unless it is running.
-func (s *Steward) start(ctx context.Context, t task, run func() error) {
+func (s *RangeReconciler) start(ctx context.Context, t task, run func() error) {
 	if _, busy := s.busy.LoadOrStore(t, true); busy {
 		return
 	}

@@ -5,37 +5,37 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// Chores are what the ranges are to remove. They stay true, however late they are done.
-type Chores struct {
+// ReapPlan says what the ranges are to remove. It stays valid, however late it is carried out.
+type ReapPlan struct {
 	Session  SessionID  // that is over; if there is one, the rest waits
 	Before   store.Time // orphans with an earlier stamp go, and the trash is emptied; 0: neither
 	Snapshot SnapshotID // that was deleted
 	Now      store.Time
 }
 
-func (h *Chores) Wire(c *wire.Coder) {
+func (h *ReapPlan) Wire(c *wire.Coder) {
 	wire.Uvarint(c, &h.Session)
 	wire.Uvarint(c, &h.Before)
 	wire.Uvarint(c, &h.Snapshot)
 	wire.Uvarint(c, &h.Now)
 }
 
-// Survey returns the chores of a reap, or of a sweep.
+// Survey returns the plan of a reap, or of a sweep.
 type Survey struct{ Sweep bool }
 
 func (x *Survey) Wire(c *wire.Coder) { c.Bool(&x.Sweep) }
 
-// Tidy takes a step of the chores in one range.
-type Tidy struct{ Chores }
+// Tidy takes a step of the plan in one range.
+type Tidy struct{ ReapPlan }
 
 // Conclude follows when no range had more to do.
 type Conclude struct {
-	Chores
+	ReapPlan
 	Waiting bool
 }
 
 func (x *Conclude) Wire(c *wire.Coder) {
-	x.Chores.Wire(c)
+	x.ReapPlan.Wire(c)
 	c.Bool(&x.Waiting)
 }
 

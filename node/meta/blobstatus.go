@@ -48,21 +48,21 @@ func forgetRetained(tx *raftgroup.Txn, at store.Time, limit int) error {
 	return forgetBelow(tx, colRetained, periodOf(at)-min(periodOf(at), retainPeriods), limit)
 }
 
-// fates tells what has become of the blobs of those keys that are in the reader's range. Only an entry of
+// statuses returns the status of the blobs of those keys that are in the reader's range. Only an entry of
 // the log may conclude from its time that a blob will never be referred to, as in [fsm.resolve].
-func fates(rd *reader, m store.Machine, q *pb.MetaFates, at store.Time, logged bool) ([]byte, error) {
-	var reply pb.MetaFatesReply
+func statuses(rd *reader, m store.Machine, q *pb.MetaBlobStatuses, at store.Time, logged bool) ([]byte, error) {
+	var reply pb.MetaBlobStatusesReply
 	for _, k := range q.Keys {
-		of := &pb.KeyFates{}
+		of := &pb.KeyStatuses{}
 		if reply.Keys = append(reply.Keys, of); !rd.rng.contains(k.Key) {
 			continue
 		}
 		blobs, err := blobIDs(k.Blobs)
 		if err == nil {
-			of.Fates, err = keyFates(rd, m, k.Key, blobs)
+			of.Statuses, err = keyStatuses(rd, m, k.Key, blobs)
 		}
-		for i := 0; i < len(of.Fates) && err == nil; i++ {
-			if f := of.Fates[i]; f.State == pb.Fate_PENDING {
+		for i := 0; i < len(of.Statuses) && err == nil; i++ {
+			if f := of.Statuses[i]; f.State == pb.BlobStatus_PENDING {
 				f.State, err = unreferenced(rd.rows, blobs[i], at, logged)
 			}
 		}
@@ -73,8 +73,8 @@ func fates(rd *reader, m store.Machine, q *pb.MetaFates, at store.Time, logged b
 	return proto.MarshalOptions{Deterministic: true}.Marshal(&reply)
 }
 
-// keyFates tells which blobs are movable or pinned, and calls all others pending.
-func keyFates(rd *reader, m store.Machine, key []byte, blobs []store.BlobID) (all []*pb.Fate, err error) {
+// keyStatuses tells which blobs are movable or pinned, and calls all others pending.
+func keyStatuses(rd *reader, m store.Machine, key []byte, blobs []store.BlobID) (all []*pb.BlobStatus, err error) {
 	movable := make([]store.Movable, len(blobs))
 	if r, ok := m.(store.Repacker); ok {
 		if movable, err = r.Movable(rd, key, blobs); err != nil {
@@ -83,7 +83,7 @@ func keyFates(rd *reader, m store.Machine, key []byte, blobs []store.BlobID) (al
 	}
 	var named []bool
 	for i, b := range movable {
-		f := &pb.Fate{State: pb.Fate_MOVABLE, Class: uint32(b.Class), Len: b.Len, Crc: b.CRC}
+		f := &pb.BlobStatus{State: pb.BlobStatus_MOVABLE, Class: uint32(b.Class), Len: b.Len, Crc: b.CRC}
 		if all = append(all, f); b.Len > 0 {
 			continue
 		}
@@ -92,27 +92,27 @@ func keyFates(rd *reader, m store.Machine, key []byte, blobs []store.BlobID) (al
 				return nil, err
 			}
 		}
-		if f.State = pb.Fate_PENDING; named[i] {
-			f.State = pb.Fate_PINNED
+		if f.State = pb.BlobStatus_PENDING; named[i] {
+			f.State = pb.BlobStatus_PINNED
 		}
 	}
 	return all, nil
 }
 
 // unreferenced returns the state of a blob to which no row refers.
-func unreferenced(rows raftgroup.Rows, blob store.BlobID, at store.Time, logged bool) (pb.Fate_State, error) {
+func unreferenced(rows raftgroup.Rows, blob store.BlobID, at store.Time, logged bool) (pb.BlobStatus_State, error) {
 	_, freed, err := rows.Get(freedKey(blob))
 	if err != nil || !freed && !(logged && pastFence(blob, at)) {
-		return pb.Fate_PENDING, err
+		return pb.BlobStatus_PENDING, err
 	}
 	if kept, err := retained(rows, at, blob); kept || err != nil {
-		return pb.Fate_RETAINED, err
+		return pb.BlobStatus_RETAINED, err
 	}
-	return pb.Fate_DEAD, nil
+	return pb.BlobStatus_DEAD, nil
 }
 
-// settle is the command that tells fates.
-func (f *fsm) settle(tx *raftgroup.Txn, at store.Time, c *pb.MetaFates) ([]byte, error) {
+// settle is the command that returns statuses.
+func (f *fsm) settle(tx *raftgroup.Txn, at store.Time, c *pb.MetaBlobStatuses) ([]byte, error) {
 	if len(c.Keys) == 0 {
 		return nil, store.Errorf(store.KindInvalid, "settle blobs", "no key")
 	}
@@ -120,21 +120,21 @@ func (f *fsm) settle(tx *raftgroup.Txn, at store.Time, c *pb.MetaFates) ([]byte,
 	if err != nil {
 		return nil, err
 	}
-	return fates(rd, m, c, at, true)
+	return statuses(rd, m, c, at, true)
 }
 
-// fates is the query that tells them.
-func (s *Server) fates(ctx context.Context, _ fabric.Peer, req *pb.MetaAskRequest) ([]byte, error) {
+// statuses is the query that returns them.
+func (s *Server) statuses(ctx context.Context, _ fabric.Peer, req *pb.MetaAskRequest) ([]byte, error) {
 	q, err := s.question(req)
 	if err != nil {
 		return nil, err
 	}
-	var asked pb.MetaFates
+	var asked pb.MetaBlobStatuses
 	if err := proto.Unmarshal(q.Query, &asked); err != nil {
 		return nil, store.Errorf(store.KindInvalid, "metadata call", "%w", err)
 	}
 	return q.onSnapshot(ctx, q.group.ReadIndex, func(rd *reader) ([]byte, error) {
-		return fates(rd, q.machine, &asked, q.group.Now(), false)
+		return statuses(rd, q.machine, &asked, q.group.Now(), false)
 	})
 }
 

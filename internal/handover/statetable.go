@@ -10,20 +10,20 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Key identifies a record of a [Ledger]. Kind is never 0.
+// Key identifies a record of a [StateTable]. Kind is never 0.
 type Key struct{ Kind, A, B uint64 }
 
 // Value is the content of a record. A crash during an update leaves each word either old or new.
 type Value [5]uint64
 
-// Records are the content of a ledger.
+// Records are the content of a state table.
 type Records map[Key]Value
 
 // slot is a record in memory. Its first word, the kind, is written last and cleared first.
 type slot [8]uint64
 
-// ledgerSlots is the capacity of a ledger. Only pages that were used take memory.
-const ledgerSlots = 1 << 22
+// stateTableSlots is the capacity of a state table. Only pages that were used take memory.
+const stateTableSlots = 1 << 22
 
 // Slot 0 is the header.
 const (
@@ -31,9 +31,9 @@ const (
 	headerOverflow = 1 // set if a record did not fit
 )
 
-// Ledger is a set of small records in shared memory, which outlives the process that writes it. An
+// StateTable is a set of small records in shared memory, which outlives the process that writes it. An
 // update makes no system call. Methods may be called concurrently, and do nothing on nil.
-type Ledger struct {
+type StateTable struct {
 	file *os.File
 
 	mu    sync.Mutex
@@ -42,14 +42,14 @@ type Ledger struct {
 	free  []uint32
 }
 
-// NewLedger returns an empty ledger, which stays mapped until the process ends.
-func NewLedger() (*Ledger, error) {
-	fd, err := unix.MemfdCreate("cairn-ledger", unix.MFD_CLOEXEC)
+// NewStateTable returns an empty state table, which stays mapped until the process ends.
+func NewStateTable() (*StateTable, error) {
+	fd, err := unix.MemfdCreate("cairn-state", unix.MFD_CLOEXEC)
 	if err != nil {
 		return nil, os.NewSyscallError("memfd_create", err)
 	}
-	l := &Ledger{file: os.NewFile(uintptr(fd), "ledger"), index: make(map[Key]uint32)}
-	const size = ledgerSlots * int(unsafe.Sizeof(slot{}))
+	l := &StateTable{file: os.NewFile(uintptr(fd), "stateTable"), index: make(map[Key]uint32)}
+	const size = stateTableSlots * int(unsafe.Sizeof(slot{}))
 	var memory []byte
 	if err = l.file.Truncate(int64(size)); err == nil {
 		memory, err = unix.Mmap(fd, 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
@@ -57,15 +57,15 @@ func NewLedger() (*Ledger, error) {
 	if err != nil {
 		return nil, errors.Join(err, l.file.Close())
 	}
-	l.slots = unsafe.Slice((*slot)(unsafe.Pointer(&memory[0])), ledgerSlots)
+	l.slots = unsafe.Slice((*slot)(unsafe.Pointer(&memory[0])), stateTableSlots)
 	return l, nil
 }
 
-// File returns what [ReadLedger] reads.
-func (l *Ledger) File() *os.File { return l.file }
+// File returns what [ReadStateTable] reads.
+func (l *StateTable) File() *os.File { return l.file }
 
 // Set adds a record or updates it.
-func (l *Ledger) Set(k Key, v Value) {
+func (l *StateTable) Set(k Key, v Value) {
 	if l == nil {
 		return
 	}
@@ -89,7 +89,7 @@ func (l *Ledger) Set(k Key, v Value) {
 }
 
 // allocateLocked returns an empty slot, or 0 if there is none.
-func (l *Ledger) allocateLocked() uint32 {
+func (l *StateTable) allocateLocked() uint32 {
 	if n := len(l.free); n > 0 {
 		at := l.free[n-1]
 		l.free = l.free[:n-1]
@@ -104,7 +104,7 @@ func (l *Ledger) allocateLocked() uint32 {
 }
 
 // Delete removes a record if it exists.
-func (l *Ledger) Delete(k Key) {
+func (l *StateTable) Delete(k Key) {
 	if l == nil {
 		return
 	}
@@ -114,7 +114,7 @@ func (l *Ledger) Delete(k Key) {
 }
 
 // DeleteFunc removes the records for which del returns true.
-func (l *Ledger) DeleteFunc(del func(Key) bool) {
+func (l *StateTable) DeleteFunc(del func(Key) bool) {
 	if l == nil {
 		return
 	}
@@ -127,7 +127,7 @@ func (l *Ledger) DeleteFunc(del func(Key) bool) {
 	}
 }
 
-func (l *Ledger) deleteLocked(k Key) {
+func (l *StateTable) deleteLocked(k Key) {
 	if at, ok := l.index[k]; ok {
 		atomic.StoreUint64(&l.slots[at][0], 0)
 		delete(l.index, k)
@@ -135,8 +135,8 @@ func (l *Ledger) deleteLocked(k Key) {
 	}
 }
 
-// ReadLedger returns the records of a ledger that is not being written.
-func ReadLedger(f *os.File) (Records, error) {
+// ReadStateTable returns the records of a state table that is not being written.
+func ReadStateTable(f *os.File) (Records, error) {
 	read := func(n uint64) ([]slot, error) {
 		slots := make([]slot, n)
 		_, err := f.ReadAt(unsafe.Slice((*byte)(unsafe.Pointer(&slots[0])), uintptr(n)*unsafe.Sizeof(slot{})), 0)

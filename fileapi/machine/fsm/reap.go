@@ -15,30 +15,30 @@ import (
 // reasonSplit is how reap and sweep ask their coordinator for that.
 const reasonSplit = "split"
 
-// horizonRec orders orphans against what sessions have announced, without comparing the clocks of two groups.
+// orphanEpochRec orders orphans against what sessions have announced, without comparing the clocks of two groups.
 // An orphan is stamped with current. Changing current reaches every range that stamps, so all orphans with an
 // earlier stamp were removed before that time of the root's group.
 //
 // Format 1: u8 format | uvarint current, passed, ms.
-type horizonRec struct {
+type orphanEpochRec struct {
 	current store.Time
 	passed  store.Time // the one before it, up to which all sessions have announced
 }
 
-func (r *horizonRec) Wire(c *wire.Coder) {
+func (r *orphanEpochRec) Wire(c *wire.Coder) {
 	wire.Uvarint(c, &r.current)
 	wire.Uvarint(c, &r.passed)
 }
 
-func (v view) horizon() (*horizonRec, error) {
-	r, err := loadShared[horizonRec](v, machine.ColHorizon, nil, "horizon row")
-	return cmp.Or(r, &horizonRec{1, 1}), err
+func (v view) orphanEpoch() (*orphanEpochRec, error) {
+	r, err := loadShared[orphanEpochRec](v, machine.ColOrphanEpoch, nil, "orphan epoch row")
+	return cmp.Or(r, &orphanEpochRec{1, 1}), err
 }
 
 // orphan lets an inode that lost its last name at a time wait until no session can have it open unannounced.
 func (c *change) orphan(n machine.Ino, at store.Time) error {
 	if c.layout.Split {
-		h, err := c.horizon()
+		h, err := c.orphanEpoch()
 		if err != nil {
 			return err
 		}
@@ -53,19 +53,19 @@ func applySurvey(x *machine.Survey, c *change) (machine.Wirer, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := &machine.Chores{Now: c.at}
+	out := &machine.ReapPlan{Now: c.at}
 	if !x.Sweep || f.sessions == 0 {
 		said, over, err := c.census()
 		if err != nil || over != 0 {
-			return &machine.Chores{Session: over}, err
+			return &machine.ReapPlan{Session: over}, err
 		}
-		h, err := c.horizon()
+		h, err := c.orphanEpoch()
 		if err != nil {
 			return nil, err
 		}
 		if h.current > c.at { // group time was rewound
-			h = &horizonRec{c.at, 1}
-			c.put(machine.ColHorizon, machine.Root, nil, h)
+			h = &orphanEpochRec{c.at, 1}
+			c.put(machine.ColOrphanEpoch, machine.Root, nil, h)
 		}
 		if out.Before = h.passed; said > h.current {
 			out.Before = h.current
@@ -80,7 +80,7 @@ func applySurvey(x *machine.Survey, c *change) (machine.Wirer, error) {
 
 type tidied struct {
 	machine.Reaped
-	waiting bool   // orphans wait for the next horizon
+	waiting bool   // orphans wait for the next orphan epoch
 	next    []byte // the key of the next range
 }
 
@@ -152,10 +152,10 @@ func applyConclude(x *machine.Conclude, c *change) (machine.Wirer, error) {
 			c.dropSnapshot(first, gone)
 		}
 	}
-	h, err := c.horizon()
+	h, err := c.orphanEpoch()
 	if x.Waiting && x.Before == h.current {
 		if out.More = true; c.at > h.current {
-			c.put(machine.ColHorizon, machine.Root, nil, &horizonRec{c.at, h.current})
+			c.put(machine.ColOrphanEpoch, machine.Root, nil, &orphanEpochRec{c.at, h.current})
 		}
 	}
 	if !out.More && x.Before != 0 {
@@ -170,11 +170,11 @@ func reapRanges(ctx context.Context, call store.Call, sweep bool) ([]byte, error
 		return nil, err
 	}
 	c, last, sum := machine.NewClient(call.Rows, call.NS), machine.Conclude{}, machine.Reaped{}
-	if err := c.Do(ctx, machine.Root, machine.OpSurvey, &machine.Survey{Sweep: sweep}, &last.Chores); err != nil {
+	if err := c.Do(ctx, machine.Root, machine.OpSurvey, &machine.Survey{Sweep: sweep}, &last.ReapPlan); err != nil {
 		return nil, err
 	}
 	for t := (tidied{next: machine.Root.Key()}); len(t.next) > 0; {
-		if err := c.Do(ctx, machine.InoOf(t.next), machine.OpTidy, &machine.Tidy{Chores: last.Chores}, &t); err != nil {
+		if err := c.Do(ctx, machine.InoOf(t.next), machine.OpTidy, &machine.Tidy{ReapPlan: last.ReapPlan}, &t); err != nil {
 			return nil, err
 		}
 		sum.Inodes, sum.More, last.Waiting = sum.Inodes+t.Inodes, sum.More || t.More, last.Waiting || t.waiting
