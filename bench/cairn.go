@@ -38,7 +38,8 @@ func startOne(ctx context.Context, s *system) error {
 
 func startSix(ctx context.Context, s *system, o testproc.Options) (err error) {
 	o.Binary, o.Dir = s.binary, s.dir
-	if s.cluster, err = testproc.Start(ctx, o); err != nil {
+	s.cluster, err = testproc.Start(ctx, o)
+	if err != nil {
 		return err
 	}
 	s.onStop(s.cluster.Close)
@@ -72,7 +73,8 @@ func connectCairn(ctx context.Context, s *system, dirs ...string) (err error) {
 		}
 	}
 	first := s.nodes[0]
-	if s.admin, err = client.New(client.Config{Address: first.URL, Token: first.Token}); err != nil {
+	s.admin, err = client.New(client.Config{Address: first.URL, Token: first.Token})
+	if err != nil {
 		return err
 	}
 	s.export = func(ctx context.Context) (string, string, error) {

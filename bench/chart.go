@@ -26,7 +26,9 @@ func chart(rows []rowResult) string {
 	add(`<text x="10" y="42" fill="#555">The black mark is the target. Blue meets it, and orange misses it.</text>`)
 	add(`<path d="M%.1f %dV%d" stroke="#888" stroke-dasharray="4"/><text x="%.1[1]f" y="%[4]d" text-anchor="middle" fill="#555">as much as the peer</text>`, x(1), top, bottom, bottom+18)
 	for i, r := range rows {
-		y, ratio, color := top+step*i, median(r.ratios()), "#2f6db3"
+		y := top + step*i
+		ratio := median(r.ratios())
+		color := "#2f6db3"
 		if ratio > r.Target {
 			color = "#d9822b"
 		}

@@ -97,7 +97,8 @@ func idle(ctx context.Context, s *system) ([]float64, error) {
 func listing(ctx context.Context, s *system) ([]float64, error) {
 	var cpu []float64
 	for _, keys := range []int{100_000, 2000} {
-		name, key := fmt.Sprint("keys-", keys), func(i int) string { return fmt.Sprintf("%07d", i) }
+		name := fmt.Sprint("keys-", keys)
+		key := func(i int) string { return fmt.Sprintf("%07d", i) }
 		got, err := measure(ctx, s, func(ctx context.Context, s *system) (work, error) {
 			_, err := prepare(s, name, func() (bool, error) {
 				fill := work{Clients: 64, Ops: keys, Do: func(ctx context.Context, i int) error { return s.s3.Put(ctx, name, key(i), 1) }}

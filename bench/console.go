@@ -49,9 +49,11 @@ func (b *browser) get(ctx context.Context, path, want string) (page string, tran
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)
-	if transferred = len(body); err == nil && resp.Header.Get("Content-Encoding") == "gzip" {
+	transferred = len(body)
+	if err == nil && resp.Header.Get("Content-Encoding") == "gzip" {
 		var plain io.Reader
-		if plain, err = gzip.NewReader(strings.NewReader(string(body))); err == nil {
+		plain, err = gzip.NewReader(strings.NewReader(string(body)))
+		if err == nil {
 			body, err = io.ReadAll(plain)
 		}
 	}

@@ -28,7 +28,8 @@ var simulatedThousand = setup{"A console of 1,000 simulated nodes", func(ctx con
 	if err != nil {
 		return err
 	}
-	users, access := iam.New(memstore.New(), [32]byte{}), consoleAccess{key: "simulated", secret: "the secret of a simulated cluster"}
+	users := iam.New(memstore.New(), [32]byte{})
+	access := consoleAccess{key: "simulated", secret: "the secret of a simulated cluster"}
 	if err := users.EnsureRoot(ctx, access.key, access.secret); err != nil {
 		return err
 	}

@@ -50,7 +50,8 @@ func openTUN() (*os.File, error) {
 	if err != nil {
 		return nil, os.NewSyscallError("open /dev/net/tun", err)
 	}
-	if err = unix.IoctlIfreq(fd, unix.TUNSETIFF, request); err == nil {
+	err = unix.IoctlIfreq(fd, unix.TUNSETIFF, request)
+	if err == nil {
 		err = unix.IoctlSetInt(fd, unix.TUNSETOFFLOAD, unix.TUN_F_CSUM|unix.TUN_F_TSO4)
 	}
 	if err != nil {

@@ -50,7 +50,8 @@ func fill(ctx context.Context, s *system, keys int) error {
 				return fmt.Errorf("node %s has %d rows for %d objects", n.Name, len(rows), originals)
 			}
 			if tables == nil {
-				if tables, err = writeCopies(s.dir, db.TableFormat(), rows, keys); err != nil {
+				tables, err = writeCopies(s.dir, db.TableFormat(), rows, keys)
+				if err != nil {
 					return err
 				}
 			}

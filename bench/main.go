@@ -69,7 +69,8 @@ func run(ctx context.Context, o options) (err error) {
 	}
 	for _, path := range []*string{&o.binary, &o.base, &o.dir, &o.out} {
 		if *path != "" {
-			if *path, err = filepath.Abs(*path); err != nil {
+			*path, err = filepath.Abs(*path)
+			if err != nil {
 				return err
 			}
 		}

@@ -32,7 +32,8 @@ func spread(ctx context.Context, s *system) ([]float64, error) {
 		return nil, err
 	}
 	const draws = 10_000
-	writes, groups := map[uint32]float64{}, len(status.Metadata.Groups)-1
+	writes := map[uint32]float64{}
+	groups := len(status.Metadata.Groups) - 1
 	for range draws {
 		k := key()
 		writes[list.Ranges[slices.IndexFunc(list.Ranges, func(r client.Range) bool { return r.End == "" || k < r.End })].Group]++

@@ -34,7 +34,8 @@ func startMinIO(ctx context.Context, s *system, processes int) error {
 	}
 	drives := make([]string, 6)
 	for i := range drives {
-		if drives[i] = s.path("drive" + strconv.Itoa(i)); processes > 1 {
+		drives[i] = s.path("drive" + strconv.Itoa(i))
+		if processes > 1 {
 			drives[i] = "http://" + peerAddress(firstPort+i) + drives[i]
 		}
 	}
@@ -104,7 +105,8 @@ func startCeph(ctx context.Context, s *system) error {
 	}
 	for i := 0; i < 3 && err == nil; i++ {
 		id := strconv.Itoa(i)
-		if err = script(`uuid=$(cat /proc/sys/kernel/random/uuid); ceph osd new $uuid $1; mkdir osd.$1; ceph-osd --mkfs -i $1 --osd-uuid $uuid`, id); err == nil {
+		err = script(`uuid=$(cat /proc/sys/kernel/random/uuid); ceph osd new $uuid $1; mkdir osd.$1; ceph-osd --mkfs -i $1 --osd-uuid $uuid`, id)
+		if err == nil {
 			err = s.serve(nil, "ceph-osd", "-c", conf, "-f", "-i", id)
 		}
 	}

@@ -73,9 +73,11 @@ func diskTime(path string) (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
-	shard, began := loadgen.Random(rebuildBytes/rebuildObjects), time.Now()
+	shard := loadgen.Random(rebuildBytes / rebuildObjects)
+	began := time.Now()
 	for i := 0; i < rebuildObjects && err == nil; i++ {
-		if _, err = f.Write(shard); err == nil {
+		_, err = f.Write(shard)
+		if err == nil {
 			err = f.Sync()
 		}
 	}

@@ -89,7 +89,8 @@ func (g group) selected(o options) group {
 // compareAll runs the selected rows. A group that fails does not stop the others.
 func compareAll(ctx context.Context, o options, r *report) (failures error) {
 	for _, g := range append(slices.Clone(groups), manyKeys(o.keys)) {
-		if g = g.selected(o); len(g.rows) == 0 || ctx.Err() != nil {
+		g = g.selected(o)
+		if len(g.rows) == 0 || ctx.Err() != nil {
 			continue
 		}
 		failures = errors.Join(failures, withSystems(ctx, o, g.setups, func(systems []*system) error {
@@ -127,7 +128,8 @@ func compare(ctx context.Context, o options, setups []setup, systems []*system, 
 				return result, fmt.Errorf("%s on %s: %w", row.id, setups[i].name, err)
 			}
 			log.Printf("%s, round %d of %d, %s: %s", row.id, round, o.rounds, setups[i].name, s)
-			if result.Systems[i].Name = setups[i].name; round > 0 {
+			result.Systems[i].Name = setups[i].name
+			if round > 0 {
 				result.Systems[i].Rounds = append(result.Systems[i].Rounds, s)
 			}
 		}

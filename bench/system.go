@@ -60,7 +60,8 @@ func withSystems(ctx context.Context, o options, setups []setup, f func([]*syste
 	}()
 	for _, su := range setups {
 		s := &system{binary: o.binary, prepared: map[string]any{}}
-		if s.dir, err = os.MkdirTemp(o.dir, "bench-"); err != nil {
+		s.dir, err = os.MkdirTemp(o.dir, "bench-")
+		if err != nil {
 			return err
 		}
 		systems = append(systems, s)
@@ -98,7 +99,9 @@ func (s *system) serve(env []string, name string, args ...string) error {
 	}
 	defer log.Close()
 	cmd := exec.Command(name, args...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = s.dir, log, log
+	cmd.Dir = s.dir
+	cmd.Stdout = log
+	cmd.Stderr = log
 	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + s.dir, "AWS_EC2_METADATA_DISABLED=true"}, env...)
 	if err := testproc.Spawn(cmd); err != nil {
 		return fmt.Errorf("%w (bench/install.sh installs the peers)", err)

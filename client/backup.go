@@ -25,7 +25,8 @@ func (c *Client) Backup(ctx context.Context, put func(BackupObject) error) (*Bac
 	var manifest *BackupManifest
 	r := newRequest("POST /v1/backup")
 	err := stream(ctx, c, r, func(l line) (done bool, err error) {
-		if manifest = l.Manifest; manifest != nil {
+		manifest = l.Manifest
+		if manifest != nil {
 			return true, nil
 		}
 		// Callers use the name as a path, so it must not lead out of their directory.

@@ -64,7 +64,8 @@ func ExampleClient_SearchAudit() {
 		for _, r := range page.Records {
 			fmt.Println(r.Time, r.Name, r.ErrorCode)
 		}
-		if query.Next = page.Next; query.Next == "" {
+		query.Next = page.Next
+		if query.Next == "" {
 			break
 		}
 	}

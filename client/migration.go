@@ -25,7 +25,9 @@ func (c *Client) SendS3(ctx context.Context, req S3Request) (*http.Response, err
 		return nil, err
 	}
 	if req.Size > 0 {
-		out.Body, out.GetBody, out.ContentLength = io.NopCloser(req.Body), nil, req.Size
+		out.Body = io.NopCloser(req.Body)
+		out.GetBody = nil
+		out.ContentLength = req.Size
 	}
 	resp, err := c.http.Do(out)
 	if err != nil {

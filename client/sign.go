@@ -30,7 +30,8 @@ func (c Credentials) sign(r *http.Request, now time.Time) {
 	}
 	values := map[string][]string{"host": {r.URL.Host}}
 	for name, list := range r.Header {
-		if name = strings.ToLower(name); strings.HasPrefix(name, "x-amz-") {
+		name = strings.ToLower(name)
+		if strings.HasPrefix(name, "x-amz-") {
 			for _, v := range list {
 				values[name] = append(values[name], strings.Join(strings.FieldsFunc(v, func(c rune) bool { return c == ' ' }), " "))
 			}

@@ -66,7 +66,8 @@ func (r *request) param(name string, value any) *request {
 // json sets the request body.
 func (r *request) json(v any) *request {
 	var err error
-	if r.body, err = json.Marshal(v); err != nil {
+	r.body, err = json.Marshal(v)
+	if err != nil {
 		r.err = newError(KindInvalid, "encode request", err, "")
 	}
 	r.header.Set("Content-Type", "application/json")
@@ -111,7 +112,8 @@ func (c *Client) exec(ctx context.Context, r *request) error {
 // read sends a request and returns the whole response body.
 func (c *Client) read(ctx context.Context, r *request) (body []byte, err error) {
 	err = c.send(ctx, r, func(resp *http.Response) error {
-		if body, err = io.ReadAll(resp.Body); err != nil {
+		body, err = io.ReadAll(resp.Body)
+		if err != nil {
 			return c.interrupted(ctx, err)
 		}
 		return nil

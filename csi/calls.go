@@ -61,7 +61,8 @@ func (c *calls) intercept(ctx context.Context, req any, info *grpc.UnaryServerIn
 		began := time.Now()
 		resp, err = handle(c.life, req)
 		log := c.log.With("call", path.Base(info.FullMethod), "subject", subject, "took", time.Since(began).Round(time.Millisecond))
-		if err = asStatus(err); err != nil {
+		err = asStatus(err)
+		if err != nil {
 			log.Warn("a call failed", "code", status.Code(err), "err", messageOf(err))
 		} else if changes {
 			log.Info("a call succeeded")

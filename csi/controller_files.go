@@ -37,7 +37,8 @@ func (b filesBackend) get(ctx context.Context, h handle) (*volume, error) {
 	s := &client.Share{}
 	if h.share != "" {
 		var err error
-		if s, err = findShare(ctx, b.api, h); err != nil {
+		s, err = findShare(ctx, b.api, h)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -113,7 +114,8 @@ func (b filesBackend) ensureVolume(ctx context.Context, o *order) (*volume, erro
 		err = b.ensureFilesystem(ctx, h, o)
 	}
 	if isNotFound(err) {
-		if err = b.createShare(ctx, h, o); err == nil {
+		err = b.createShare(ctx, h, o)
+		if err == nil {
 			v, err = b.get(ctx, h)
 		} else if code := status.Code(asStatus(err)); code != codes.Unavailable && code != codes.Canceled {
 			// Kubernetes forgets a claim after such an error. If the cleanup fails, it must not.
@@ -308,7 +310,8 @@ func (b filesBackend) removeSnapshot(ctx context.Context, id string) error {
 	if err == nil {
 		err = b.api.DeleteFilesystemSnapshot(ctx, fs, s.stored)
 	}
-	if err = ignoreNotFound(err); err != nil || !strings.HasSuffix(id, ownSuffix) {
+	err = ignoreNotFound(err)
+	if err != nil || !strings.HasSuffix(id, ownSuffix) {
 		return err
 	}
 	return b.dropIfUnused(ctx, handle{filesPrefix, fs, fs})

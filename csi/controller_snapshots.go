@@ -38,7 +38,8 @@ func (c *controller) CreateSnapshot(ctx context.Context, req *spec.CreateSnapsho
 		if err != nil {
 			return nil, err
 		}
-		if s, err = b.takeSnapshot(ctx, v, name); err != nil {
+		s, err = b.takeSnapshot(ctx, v, name)
+		if err != nil {
 			return nil, err
 		}
 	}

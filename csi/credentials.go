@@ -23,7 +23,9 @@ import (
 
 // writeKey writes an AWS credentials file. Running mounts reread it.
 func writeKey(path string, key client.Credentials) error {
-	id, secret, token := strings.TrimSpace(key.AccessKeyID), strings.TrimSpace(key.SecretAccessKey), strings.TrimSpace(key.SessionToken)
+	id := strings.TrimSpace(key.AccessKeyID)
+	secret := strings.TrimSpace(key.SecretAccessKey)
+	token := strings.TrimSpace(key.SessionToken)
 	if strings.ContainsAny(id+secret+token, "\r\n") {
 		return invalid("the access key in the Secret has several lines")
 	}
@@ -58,7 +60,8 @@ func (c *certificate) ensure(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err = cmp.Or(c.write("ca-cert.pem", issued.Authorities), c.write("client-cert.pem", issued.Certificate)); err == nil {
+	err = cmp.Or(c.write("ca-cert.pem", issued.Authorities), c.write("client-cert.pem", issued.Certificate))
+	if err == nil {
 		c.issued = time.Now()
 	}
 	return err

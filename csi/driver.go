@@ -67,7 +67,8 @@ func Serve(ctx context.Context, cfg Config, ready func()) error {
 	var n *node
 	if cfg.Node != nil {
 		var err error
-		if n, err = newNode(cfg); err != nil {
+		n, err = newNode(cfg)
+		if err != nil {
 			return err
 		}
 		spec.RegisterNodeServer(server, n)

@@ -76,7 +76,8 @@ func inspect(path string) (*disk, error) {
 	}
 	defer f.Close()
 	d := &disk{path: path}
-	if d.bytes, err = f.Seek(0, io.SeekEnd); err != nil {
+	d.bytes, err = f.Seek(0, io.SeekEnd)
+	if err != nil {
 		return nil, err
 	}
 	head, tail := make([]byte, 2048), make([]byte, len(marker))

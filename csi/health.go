@@ -72,7 +72,8 @@ func (n *node) blockHealth(ctx context.Context, volume string) ([]*spec.VolumeHe
 		return healthEntry(spec.VolumeHealthErrorType_INACCESSIBLE, "Disconnected", fmt.Sprintf("the state of %s is %s; see `cairn status`", m.Device, m.State)), nil
 	}
 	var r *client.Reservations
-	if r, err = n.api.GetReservations(ctx, volume); err == nil && m != nil && !inUse(registrant(r, m.Host)) {
+	r, err = n.api.GetReservations(ctx, volume)
+	if err == nil && m != nil && !inUse(registrant(r, m.Host)) {
 		return healthEntry(spec.VolumeHealthErrorType_INACCESSIBLE, "Fenced", "another node has taken the volume over; delete the pods that use it here"), nil
 	}
 	return nil, err

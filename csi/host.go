@@ -88,7 +88,8 @@ func replaceFile(path string, content io.Reader, mode os.FileMode) error {
 		return err
 	}
 	_, err = io.Copy(f, content)
-	if err = cmp.Or(err, f.Close()); err != nil {
+	err = cmp.Or(err, f.Close())
+	if err != nil {
 		return fmt.Errorf("%w (is the kubelet's disk full?)", errors.Join(err, os.Remove(f.Name())))
 	}
 	return os.Rename(f.Name(), path)
@@ -177,7 +178,8 @@ func (t *turn) run(ctx context.Context, env []string, program string, args ...st
 	if known, ok := exitCodes[exit]; ok && program == "cairn" {
 		code = known
 	} else if exit == 127 {
-		code, message = codes.FailedPrecondition, "the node lacks this program; install util-linux, e2fsprogs and xfsprogs there"
+		code = codes.FailedPrecondition
+		message = "the node lacks this program; install util-linux, e2fsprogs and xfsprogs there"
 	}
 	return nil, &commandError{exit, status.Newf(code, "%s: %.1000s", program, strings.TrimPrefix(message, program+": "))}
 }

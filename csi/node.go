@@ -34,7 +34,8 @@ func newNode(cfg Config) (n *node, err error) {
 	}
 	dir := filepath.Dir(cfg.Socket)
 	n = &node{NodeConfig: *cfg.Node, api: cfg.API, log: cfg.Logger, certificate: &certificate{api: cfg.API, dir: dir}}
-	if n.host, err = newHost(dir, n.Host); err != nil {
+	n.host, err = newHost(dir, n.Host)
+	if err != nil {
 		return nil, err
 	}
 	n.incarnation, err = newIncarnation(n.ID, dir)
@@ -230,7 +231,8 @@ func (t *turn) publish(ctx context.Context, source, target string, raw, readOnly
 	}
 	if raw {
 		var f *os.File
-		if f, err = os.OpenFile(target, os.O_CREATE, 0o600); err == nil {
+		f, err = os.OpenFile(target, os.O_CREATE, 0o600)
+		if err == nil {
 			err = f.Close()
 		}
 	} else {

@@ -27,7 +27,9 @@ func (n *node) NodeExpandVolume(ctx context.Context, req *spec.NodeExpandVolumeR
 
 // expand returns the volume's new size.
 func (n *node) expand(ctx context.Context, t *turn, h handle, req *spec.NodeExpandVolumeRequest) (int64, error) {
-	c, dir, want := req.GetVolumeCapability(), req.GetVolumePath(), req.GetCapacityRange().GetRequiredBytes()
+	c := req.GetVolumeCapability()
+	dir := req.GetVolumePath()
+	want := req.GetCapacityRange().GetRequiredBytes()
 	if c != nil {
 		if err := checkCapabilities(h.prefix, c); err != nil {
 			return 0, err

@@ -54,7 +54,8 @@ func parseParameters(given map[string]string) (p parameters, err error) {
 			return p, invalid("a StorageClass of kind %s has no parameter %q; use %s, or %sfstype", p.kind, name, strings.Join(known, ", "), metadataPrefix)
 		}
 	}
-	if p.iops, err = parseCount(given, "iops", `"6000"`); err != nil {
+	p.iops, err = parseCount(given, "iops", `"6000"`)
+	if err != nil {
 		return p, err
 	}
 	p.iopsPerGiB, err = parseCount(given, "iopsPerGB", `"50"`)
@@ -64,10 +65,12 @@ func parseParameters(given map[string]string) (p parameters, err error) {
 	if p.iops != 0 && p.iopsPerGiB != 0 {
 		return p, invalid("the StorageClass has both iops and iopsPerGB; remove one of them")
 	}
-	if p.throughput, err = parseCount(given, "throughput", `"250" for 250 MiB/s`); err != nil {
+	p.throughput, err = parseCount(given, "throughput", `"250" for 250 MiB/s`)
+	if err != nil {
 		return p, err
 	}
-	if p.encrypted, err = strconv.ParseBool(cmp.Or(given["encrypted"], strconv.FormatBool(p.key != ""))); err != nil {
+	p.encrypted, err = strconv.ParseBool(cmp.Or(given["encrypted"], strconv.FormatBool(p.key != "")))
+	if err != nil {
 		return p, invalid(`the StorageClass parameter encrypted is %q; use "true" or "false"`, given["encrypted"])
 	}
 	if p.key != "" && !p.encrypted {
@@ -96,7 +99,8 @@ const (
 // sizeWithin returns the smallest multiple of unit in a range. It is at least least, and otherwise
 // 1 GiB if the range leaves it open.
 func sizeWithin(r *spec.CapacityRange, unit, least int64) (int64, error) {
-	want, limit := r.GetRequiredBytes(), cmp.Or(r.GetLimitBytes(), maxBytes)
+	want := r.GetRequiredBytes()
+	limit := cmp.Or(r.GetLimitBytes(), maxBytes)
 	if want < 0 || limit < 0 {
 		return 0, invalid("the requested size is negative")
 	}

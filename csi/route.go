@@ -17,7 +17,8 @@ import (
 // otherwise all. The fallback is the admin API's host, at the port of its own address own. Unlike
 // the addresses of pods, that of a Service lasts.
 func (n *node) route(ctx context.Context, zones map[string][]string, own string) (nodes, fallback []string, err error) {
-	if nodes = slices.Clone(zones[n.Zone]); len(nodes) == 0 {
+	nodes = slices.Clone(zones[n.Zone])
+	if len(nodes) == 0 {
 		nodes = slices.Concat(slices.Collect(maps.Values(zones))...)
 	}
 	if len(nodes) == 0 {
@@ -33,7 +34,8 @@ func (n *node) route(ctx context.Context, zones map[string][]string, own string)
 	for _, list := range [][]string{nodes, fallback} {
 		for i, address := range list {
 			host, port, _ := net.SplitHostPort(address)
-			if host, err = addressOnNode(ctx, host); err != nil {
+			host, err = addressOnNode(ctx, host)
+			if err != nil {
 				return nil, nil, err
 			}
 			list[i] = net.JoinHostPort(host, port)

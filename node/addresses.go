@@ -50,7 +50,8 @@ func (b *addressBook) fromMap(id placement.NodeID, addr string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	found := b.current[id] != b.mapped[id]
-	if b.mapped[id] = addr; !found {
+	b.mapped[id] = addr
+	if !found {
 		b.setLocked(id, addr)
 	}
 }

@@ -40,14 +40,16 @@ func (n *Node) surplusLeadership() (surplus *raftgroup.Group, to placement.NodeI
 	if !n.isRegistered() || n.root.Live().Age(time.Now()) > livenessValid {
 		return nil, 0
 	}
-	preferred, excess := root.PreferredLeaders(n.root.View().Groups()), 0
+	preferred := root.PreferredLeaders(n.root.View().Groups())
+	excess := 0
 	for _, g := range n.meta.Groups() {
 		want := placement.NodeID(preferred[uint32(g.ID())])
 		switch state, since := n.root.Live().Node(want); {
 		case want == n.id.Node && !g.IsLeader():
 			excess--
 		case want != n.id.Node && g.IsLeader():
-			if excess++; state == root.Up && n.Now().Sub(since) >= steadyAfter && g.CanLead(want) {
+			excess++
+			if state == root.Up && n.Now().Sub(since) >= steadyAfter && g.CanLead(want) {
 				surplus, to = g, want
 			}
 		}

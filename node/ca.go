@@ -140,9 +140,14 @@ func (c *certificates) adoptCA(cluster *pb.ClusterRow) error {
 	if err := next.certify(ca, c.opts.Clock()); err != nil {
 		return err
 	}
-	next.CACert, next.Cert = string(trustedBy(cluster)), next.Cert+string(cluster.CaLinks)
+	next.CACert = string(trustedBy(cluster))
+	next.Cert += string(cluster.CaLinks)
 	err = c.stored.amend(func(id *Identity) {
-		id.CAGeneration, id.CACert, id.CAKey, id.Cert, id.Key = cluster.CaGeneration, next.CACert, "", next.Cert, next.Key
+		id.CAGeneration = cluster.CaGeneration
+		id.CACert = next.CACert
+		id.CAKey = ""
+		id.Cert = next.Cert
+		id.Key = next.Key
 	})
 	if err == nil {
 		err = c.opts.Credentials.Set([]byte(next.CACert), []byte(next.Cert), []byte(next.Key))

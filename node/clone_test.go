@@ -59,7 +59,8 @@ func startProcessesWith(t *testing.T, change func(*config.Config), names ...stri
 		cfg := configOf(t, c.dir, name, name[:1])
 		cfg.Expect, cfg.MetaGroups = len(names), 1
 		change(cfg)
-		if c.cfgs = append(c.cfgs, cfg); i == 0 {
+		c.cfgs = append(c.cfgs, cfg)
+		if i == 0 {
 			require.NoError(t, Found(cfg))
 		} else {
 			require.NoError(t, Join(t.Context(), cfg, c.token))

@@ -208,7 +208,8 @@ func (s *diskSet) formatNew() {
 		}
 		err := errEmpty
 		if !p.expected {
-			if err = s.format(p); err == nil {
+			err = s.format(p)
+			if err == nil {
 				err = s.attach(p)
 			}
 		}

@@ -116,7 +116,8 @@ func (n *Node) openFence() error {
 	}
 	n.fence = &fence{Fabric: n.opts.Fabric, expelled: n.expel}
 	n.fence.removed.Store(new(slices.Clone(n.id.Removed)))
-	n.fence.givenUp.since, n.fence.givenUp.wake = n.started, make(chan struct{}, 1)
+	n.fence.givenUp.since = n.started
+	n.fence.givenUp.wake = make(chan struct{}, 1)
 	n.fence.givenUp.load(n.id)
 	n.fence.history.followed.Store(uint32(n.id.History))
 	n.fence.history.news = make(chan sighting, 1)

@@ -80,7 +80,8 @@ func (g raftGate) Handle(m fabric.Method, h fabric.Handler) {
 
 // checkStamp checks the beginning of a call.
 func (g raftGate) checkStamp(from placement.NodeID, head []byte) error {
-	run, history := g.guard.witness.trustedRun(from), &g.guard.fence.history
+	run := g.guard.witness.trustedRun(from)
+	history := &g.guard.fence.history
 	if run == 0 || len(head) < runSize || binary.BigEndian.Uint64(head)-run > math.MaxUint8 {
 		return &store.Error{Op: "raft call", Kind: store.KindUnavailable, Reason: reasonHandshake, Err: errors.New("no handshake with this process yet")}
 	}

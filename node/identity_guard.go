@@ -55,7 +55,8 @@ func (g *identityGuard) confirm(ctx context.Context) error {
 		}
 	}
 	confirmed, err := g.greet(ctx, moved)
-	if err = cmp.Or(err, syncErr); err != nil {
+	err = cmp.Or(err, syncErr)
+	if err != nil {
 		return err
 	}
 	if !confirmed && !g.replicas.leadsRoot() {

@@ -72,7 +72,9 @@ func (n *Node) discardMeta() error {
 // started without their metadata mounted would be locked out of it.
 func (n *Node) resumeFormer() error {
 	former := raftgroup.Incarnation(n.id.Former)
-	n.id.Incarnation, n.id.Fresh, n.id.Former = former, false, nil
+	n.id.Incarnation = former
+	n.id.Fresh = false
+	n.id.Former = nil
 	if err := n.tryHost(); err != nil {
 		return err
 	}
@@ -88,5 +90,7 @@ func (id *Identity) succeed(inc raftgroup.Incarnation) {
 	if len(id.Former) == 0 {
 		id.Former = append(hexBytes(nil), id.Incarnation[:]...)
 	}
-	id.Incarnation, id.Fresh, id.Founder = inc, true, false
+	id.Incarnation = inc
+	id.Fresh = true
+	id.Founder = false
 }

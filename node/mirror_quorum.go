@@ -164,7 +164,8 @@ func RestoreFromMirror(cfg *config.Config) (restored bool, err error) {
 	if err := durable.MkdirAll(vfs.Default, cfg.Dir, 0o700); err != nil {
 		return false, err
 	}
-	if id.MirrorRestores, err = found.Restore(cfg.Dir, mirroredNames); err != nil {
+	id.MirrorRestores, err = found.Restore(cfg.Dir, mirroredNames)
+	if err != nil {
 		return false, fmt.Errorf("restore %s from the metadata mirror: %w", cfg.Dir, err)
 	}
 	id.MetaMounted = false

@@ -286,7 +286,9 @@ func (m *metaMirror) keepMirrored(ctx context.Context) {
 }
 
 func (m *metaMirror) follow(w *mirrorWatch) error {
-	sole, open, now := m.soleVoter(), m.disks.data.ByID(), time.Now()
+	sole := m.soleVoter()
+	open := m.disks.data.ByID()
+	now := time.Now()
 	at, _ := m.fs.Disk()
 	due := now.After(w.listAt) || at == "" && now.After(w.attemptAt)
 	leaving := 0
@@ -326,13 +328,15 @@ func (m *metaMirror) follow(w *mirrorWatch) error {
 		m.fs.Explain(errors.New(health.MirrorMovesFrom + at))
 		m.fs.End()
 	}
-	if at, _ = m.fs.Disk(); at != "" || !changed && now.Before(w.attemptAt) {
+	at, _ = m.fs.Disk()
+	if at != "" || !changed && now.Before(w.attemptAt) {
 		return nil
 	}
 	switch err := m.attach(disks); {
 	case err == nil:
 		w.attemptAt = time.Now().Add(resumeAfter)
-		if at, _ = m.fs.Disk(); m.shouldMove(at, disks) { // the other disks have just failed to take it
+		at, _ = m.fs.Disk()
+		if m.shouldMove(at, disks) { // the other disks have just failed to take it
 			w.attemptAt = time.Now().Add(remirrorAfter)
 		}
 		return nil

@@ -41,7 +41,8 @@ func (n *Node) serveRecovery(ctx context.Context) {
 func (id *Identity) beginEra(era store.Era) {
 	id.Era = max(id.Era, era)
 	if era != 0 && version.Active(id.ClusterVersion) < version.V4 {
-		id.ClusterVersion, id.ClusterRelease = uint32(version.V4), version.Release
+		id.ClusterVersion = uint32(version.V4)
+		id.ClusterRelease = version.Release
 	}
 }
 

@@ -19,12 +19,14 @@ func (c *certificates) askLapsedRenewal(ctx context.Context, public []byte) (cer
 		return nil, errors.New("the node has no cluster map yet, and knows no other node")
 	}
 	request := &pb.RenewRequest{PublicKey: public}
-	if request.LapsedCert, request.Signature, err = c.opts.Credentials.SignRenewal(public); err != nil {
+	request.LapsedCert, request.Signature, err = c.opts.Credentials.SignRenewal(public)
+	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
-	addr, anonymous := addrs[rand.IntN(len(addrs))], c.opts.Credentials.AnyMemberTLS()
+	addr := addrs[rand.IntN(len(addrs))]
+	anonymous := c.opts.Credentials.AnyMemberTLS()
 	anonymous.GetClientCertificate = nil
 	reply, err := rpc.IdentityRenewLapsed.CallAddr(ctx, addr, anonymous, request)
 	if err != nil {

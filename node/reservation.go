@@ -72,7 +72,8 @@ func (r *Reservation) Add(path string) error {
 	if err := checkUnused(path); err != nil {
 		return errors.Join(err, dir.Close())
 	}
-	r.dirs, r.infos = append(r.dirs, dir), append(r.infos, info)
+	r.dirs = append(r.dirs, dir)
+	r.infos = append(r.infos, info)
 	return nil
 }
 

@@ -189,7 +189,8 @@ func (w *witness) write(state *witnessState) error {
 		return err
 	}
 	_, err = f.Write(append(b, '\n'))
-	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
+	err = errors.Join(err, f.Sync(), f.Close())
+	if err != nil {
 		return err
 	}
 	if err := w.fs.Rename(w.path+".new", w.path); err != nil {

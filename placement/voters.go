@@ -21,7 +21,8 @@ type Candidate struct {
 func VoterCount(nodes []Candidate) int {
 	perZone, spread := map[string]int{}, 0
 	for _, n := range nodes {
-		if perZone[n.Zone]++; perZone[n.Zone] <= 2 {
+		perZone[n.Zone]++
+		if perZone[n.Zone] <= 2 {
 			spread++
 		}
 	}

@@ -96,7 +96,8 @@ func (p *pool) send(ctx context.Context, c *pooledConn, q *post) (answered bool,
 	}
 	var resp *http.Response
 	for err == nil && resp == nil {
-		if resp, err = http.ReadResponse(c.in, nil); err == nil && resp.StatusCode < http.StatusOK {
+		resp, err = http.ReadResponse(c.in, nil)
+		if err == nil && resp.StatusCode < http.StatusOK {
 			if q.waiting != nil {
 				q.waiting(resp.StatusCode)
 			}

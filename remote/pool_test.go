@@ -38,7 +38,8 @@ func poolAt(t *testing.T, h http.HandlerFunc) (*pool, *httptest.Server, *atomic.
 func postTo(ctx context.Context, p *pool, s *httptest.Server, body []byte) (got string, err error) {
 	err = p.do(ctx, &post{lane: lane{node: s.Listener.Addr().String()}, path: "/", body: [2][]byte{nil, body}, read: func(r *http.Response) error {
 		b, err := io.ReadAll(r.Body)
-		if got = string(b); r.StatusCode != http.StatusOK {
+		got = string(b)
+		if r.StatusCode != http.StatusOK {
 			return io.ErrClosedPipe
 		}
 		return err

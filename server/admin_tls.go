@@ -38,7 +38,9 @@ func (c *issuedCertificate) get(hello *tls.ClientHelloInfo) (*tls.Certificate, e
 	}
 	cert, err := c.node.SignServer(c.hosts())
 	if err == nil {
-		c.current, c.ca, c.issued = cert, ca, time.Now()
+		c.current = cert
+		c.ca = ca
+		c.issued = time.Now()
 		return cert, nil
 	}
 	// A node without the cluster map cannot sign. Its own certificate names no host, but satisfies

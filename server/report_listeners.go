@@ -37,7 +37,8 @@ func (s *Server) reportListeners(r *pb.ReportReply) {
 	}
 	add("files", s.files.Bound(), health.TLSRequired, "access key")
 	if s.admin != nil {
-		tls, authentication := health.TLSRemote, "access key, token or console session"
+		tls := health.TLSRemote
+		authentication := "access key, token or console session"
 		if s.allowsAdminHTTP() {
 			tls = health.TLSOptional
 		}

@@ -33,7 +33,8 @@ func (s *Server) startAdmin() (err error) {
 	if err != nil {
 		return err
 	}
-	if s.console, err = s.newConsole(); err != nil {
+	s.console, err = s.newConsole()
+	if err != nil {
 		return err
 	}
 	s.admin, err = admin.Start(admin.Config{
@@ -113,7 +114,8 @@ func (s *Server) startVolumes() error {
 		if err != nil {
 			return err
 		}
-		if cfg.TLS, err = gateway.LoadClientTLS(cert, set.NBDTLS.Clients); err != nil {
+		cfg.TLS, err = gateway.LoadClientTLS(cert, set.NBDTLS.Clients)
+		if err != nil {
 			return err
 		}
 	}
@@ -197,11 +199,13 @@ func (s *Server) startS3() error {
 	cfg.Services[efs.Service] = s.files.API
 	cfg.Services[cloudwatch.Service] = s.monitor.API
 	cfg.Services[cloudtrail.Name] = s.audit.Handler()
-	if s.identity, err = gateway.StartIdentity(&cfg, s.kms, s.guard); err != nil {
+	s.identity, err = gateway.StartIdentity(&cfg, s.kms, s.guard)
+	if err != nil {
 		return err
 	}
 	maps.Copy(cfg.Services, s.identity.APIs)
-	if s.s3, err = gateway.Start(cfg); err != nil || s.admin == nil {
+	s.s3, err = gateway.Start(cfg)
+	if err != nil || s.admin == nil {
 		return err
 	}
 	s.console.UseAWS(s.s3.Handler(), s.s3.URLAt)

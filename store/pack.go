@@ -118,8 +118,11 @@ func Members(pack BlobID, directory []byte) (all []Owned, err error) {
 	var last Owner
 	_, size := pack.InPack()
 	for offset := 0; len(d.b) > 0 && !d.bad; {
-		ns, shared, rest := last.NS^NS(d.uvarint()), d.uvarint(), d.uvarint()
-		if d.bad = d.bad || shared > uint64(len(last.Key)) || rest > uint64(len(d.b)); d.bad {
+		ns := last.NS ^ NS(d.uvarint())
+		shared := d.uvarint()
+		rest := d.uvarint()
+		d.bad = d.bad || shared > uint64(len(last.Key)) || rest > uint64(len(d.b))
+		if d.bad {
 			break
 		}
 		last = Owner{NS: ns, Key: append(last.Key[:shared:shared], d.b[:rest]...)}

@@ -39,7 +39,8 @@ func createLoop(name string, disk Disk, readOnly bool) (*Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("mount FUSE for a loop device: %w (the kernel needs the module nbd, or both fuse and loop)", err)
 	}
-	mode, flags := unix.O_RDWR, uint32(unix.LO_FLAGS_DIRECT_IO|unix.LO_FLAGS_PARTSCAN)
+	mode := unix.O_RDWR
+	flags := uint32(unix.LO_FLAGS_DIRECT_IO | unix.LO_FLAGS_PARTSCAN)
 	if readOnly {
 		mode, flags = unix.O_RDONLY, flags|unix.LO_FLAGS_READ_ONLY
 	}
@@ -47,7 +48,8 @@ func createLoop(name string, disk Disk, readOnly bool) (*Server, error) {
 	if err == nil {
 		defer unix.Close(backing)
 	}
-	if err = errors.Join(err, unix.Unmount(dir, unix.MNT_DETACH)); err != nil {
+	err = errors.Join(err, unix.Unmount(dir, unix.MNT_DETACH))
+	if err != nil {
 		return nil, fmt.Errorf("open the file for a loop device: %w", err)
 	}
 	path, err := configureLoop(&unix.LoopConfig{Fd: uint32(backing), Size: 512, Info: unix.LoopInfo64{Flags: flags}})
@@ -132,7 +134,9 @@ func (f *file) Getattr(_ context.Context, _ fs.FileHandle, out *fuse.AttrOut) sy
 
 // Statfs gives the loop device its discard granularity.
 func (f *file) Statfs(_ context.Context, out *fuse.StatfsOut) syscall.Errno {
-	out.Bsize, out.Frsize, out.NameLen = 4096, 4096, 255
+	out.Bsize = 4096
+	out.Frsize = 4096
+	out.NameLen = 255
 	return 0
 }
 

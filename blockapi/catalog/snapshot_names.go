@@ -35,7 +35,8 @@ func (c *Catalog) ResolveSnapshot(ctx context.Context, volume VolumeID, nameOrID
 	}
 	var found []SnapshotID
 	for page := (&machine.Snapshots{More: true}); page.More; {
-		if page, err = c.families.Snapshots(ctx, volume.Family, volume.Branch, page.Next, machine.MaxPage); err != nil {
+		page, err = c.families.Snapshots(ctx, volume.Family, volume.Branch, page.Next, machine.MaxPage)
+		if err != nil {
 			return SnapshotID{}, err
 		}
 		for i := range page.Snapshots {
@@ -49,7 +50,9 @@ func (c *Catalog) ResolveSnapshot(ctx context.Context, volume VolumeID, nameOrID
 	case 1:
 		return found[0], nil
 	case 0:
-		e.Kind, e.Reason, e.Hint = store.KindNotFound, machine.ReasonSnapshot, "see `cairn volume snapshots`"
+		e.Kind = store.KindNotFound
+		e.Reason = machine.ReasonSnapshot
+		e.Hint = "see `cairn volume snapshots`"
 	default:
 		e.Kind, e.Err, e.Hint = store.KindConflict, fmt.Errorf("%d snapshots have this name", len(found)), "use an ID, such as "+found[0].String()
 	}

@@ -160,7 +160,8 @@ func (e *export) change(fua bool, apply func()) (err error) {
 		n.t.Error("a change came without FUA")
 	}
 	n.locked(func() {
-		if err = n.failure; n.epoch != e.info.Route.Epoch {
+		err = n.failure
+		if n.epoch != e.info.Route.Epoch {
 			err = store.Errorf(store.KindMoved, "write", "the epoch is over")
 		}
 		if err == nil {

@@ -52,13 +52,16 @@ func (v *Volume) first(ctx context.Context) (*server, error) {
 	if err != nil {
 		return nil, err
 	}
-	v.export, v.status.Created = s.info.Route.Export, s.info.Route.Created
-	v.status.Identity, v.status.ReadOnly = s.info.Route.Identity, v.cfg.ReadOnly || s.info.ReadOnly
+	v.export = s.info.Route.Export
+	v.status.Created = s.info.Route.Created
+	v.status.Identity = s.info.Route.Identity
+	v.status.ReadOnly = v.cfg.ReadOnly || s.info.ReadOnly
 	ctx, cancel := context.WithTimeout(ctx, 2*probeTimeout)
 	defer cancel()
 	for pause := retry.Exponential(5*time.Millisecond, 200*time.Millisecond); len(s.info.Route.Servers) == 0; {
 		_ = pause.Wait(ctx) // Describe reports its end
-		if s.info, err = s.probes.Describe(ctx, v.name()); err != nil {
+		s.info, err = s.probes.Describe(ctx, v.name())
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -29,7 +29,8 @@ func (v *Volume) run(life context.Context, s *server) {
 			var attached bool
 			began := time.Now()
 			last = s.address
-			if s, attached, err = v.session(life, s); attached {
+			s, attached, err = v.session(life, s)
+			if attached {
 				rejected, logged = time.Time{}, ""
 				if life.Err() == nil {
 					v.cfg.Logger.Info("reconnecting", "from", last, "reason", err)
@@ -96,7 +97,8 @@ func (v *Volume) session(life context.Context, s *server) (next *server, attache
 	watchers.Go(func() { next = v.watch(ctx, s.address, responses, end) })
 
 	l, err := v.attach(ctx, s.address)
-	if attached = err == nil; attached {
+	attached = err == nil
+	if attached {
 		select {
 		case <-l.Lost():
 			end(errors.New("the connection was closed"))
@@ -147,8 +149,10 @@ func (v *Volume) attach(ctx context.Context, address string) (*link, error) {
 	v.cfg.Logger.Info("connected", "node", address, "epoch", info.Route.Epoch, "size", info.Size)
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.link, v.failed = &link{Client: c, epoch: info.Route.Epoch}, nil
-	v.status.Server, v.status.Size = address, max(v.status.Size, info.Size)
+	v.link = &link{Client: c, epoch: info.Route.Epoch}
+	v.failed = nil
+	v.status.Server = address
+	v.status.Size = max(v.status.Size, info.Size)
 	v.notifyLocked()
 	return v.link, nil
 }
@@ -188,17 +192,20 @@ func (v *Volume) probeRegularly(ctx context.Context, s *server, responses chan<-
 // watch ends the session if its server is silent while another responds, and returns that one.
 func (v *Volume) watch(ctx context.Context, address string, responses <-chan struct{}, end func(error)) *server {
 	for wait := v.cfg.probeEvery + v.cfg.silentFor; ; {
-		why, candidates := errors.New("the node does not respond"), v.others(address)
+		why := errors.New("the node does not respond")
+		candidates := v.others(address)
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-time.After(wait):
 		case <-responses:
-			if wait = v.cfg.probeEvery + v.cfg.silentFor; !v.stalled() {
+			wait = v.cfg.probeEvery + v.cfg.silentFor
+			if !v.stalled() {
 				continue
 			}
 			// Behind a load balancer, probes and requests may go to different nodes.
-			why, candidates = errors.New("the node does not answer requests"), append(candidates, address)
+			why = errors.New("the node does not answer requests")
+			candidates = append(candidates, address)
 		}
 		next, err := v.search(ctx, candidates)
 		if err != nil {

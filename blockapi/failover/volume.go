@@ -179,9 +179,12 @@ func (v *Volume) do(ctx context.Context, changes int, request func(*nbd.Client) 
 		if !v.begin(l, changes) {
 			continue
 		}
-		if err = request(l.Client); !errors.Is(err, nbd.ErrConnection) {
+		err = request(l.Client)
+		if !errors.Is(err, nbd.ErrConnection) {
 			v.mu.Lock()
-			l.waiting, l.changes, l.progress = l.waiting-1, l.changes-changes, time.Now()
+			l.waiting--
+			l.changes -= changes
+			l.progress = time.Now()
 			v.mu.Unlock()
 			return err
 		}
@@ -207,7 +210,9 @@ func (v *Volume) begin(l *link, changes int) bool {
 func (v *Volume) connection(ctx context.Context) (*link, error) {
 	for {
 		v.mu.Lock()
-		l, err, wake := v.link, v.failed, v.wake
+		l := v.link
+		err := v.failed
+		wake := v.wake
 		v.mu.Unlock()
 		if l != nil || err != nil {
 			return l, err

@@ -59,7 +59,9 @@ func (h *Host) watchOwners() {
 	for retry.Sleep(h.life, watchEvery+rand.N(watchEvery/2)) == nil {
 		now := h.trouble()
 		if seen != nil && !now.same(seen) {
-			seen, handled, next = now, false, time.Time{}
+			seen = now
+			handled = false
+			next = time.Time{}
 			backoff.Reset()
 			continue
 		}

@@ -120,7 +120,9 @@ func (h *Host) servers(id catalog.VolumeID) []string {
 			}
 			a.mu.Lock()
 			defer a.mu.Unlock()
-			a.list, a.at, a.pending = list, time.Now(), false
+			a.list = list
+			a.at = time.Now()
+			a.pending = false
 		})
 	}
 	if age > addressesStale {

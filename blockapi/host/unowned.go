@@ -87,7 +87,8 @@ func (p *place) openUnowned(ctx context.Context) (err error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, peekTimeout)
 	defer cancel()
-	if u.reader, err = volume.OpenUnowned(ctx, p.host.volumes, p.id.Family, p.id.Branch); isLost(err) {
+	u.reader, err = volume.OpenUnowned(ctx, p.host.volumes, p.id.Family, p.id.Branch)
+	if isLost(err) {
 		return store.Errorf(store.KindUnavailable, "read volume", "it has a new owner")
 	}
 	return err

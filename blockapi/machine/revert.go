@@ -56,7 +56,9 @@ func (x *Revert) apply(c *change) (wirer, error) {
 	if err != nil {
 		return nil, err
 	}
-	previous.LSN, previous.Size, previous.Encryption = r.flushed, vol.Size, vol.Encryption
+	previous.LSN = r.flushed
+	previous.Size = vol.Size
+	previous.Encryption = vol.Encryption
 	if err := c.complete(previous, r); err != nil {
 		return nil, err
 	}

@@ -23,7 +23,8 @@ func (*Machine) SegmentNeeds(ctx context.Context, rows store.Rows, l store.Log, 
 	case err != nil || i < 0:
 		return needs, err
 	}
-	needs.Holders, needs.To = segments[i].Holders, math.MaxUint64
+	needs.Holders = segments[i].Holders
+	needs.To = math.MaxUint64
 	if segments[i].Sealed {
 		needs.To = uint64(segments[i].End) + 1
 	}

@@ -100,7 +100,8 @@ func (c *Certificate) load(ctx context.Context) error {
 func (c *Certificate) read(context.Context) (cert, key, authorities []byte, err error) {
 	var files [3][]byte
 	for i, name := range []string{"client-cert.pem", "client-key.pem", "ca-cert.pem"} {
-		if files[i], err = os.ReadFile(filepath.Join(c.dir, name)); err != nil {
+		files[i], err = os.ReadFile(filepath.Join(c.dir, name))
+		if err != nil {
 			return nil, nil, nil, cmderr.Usagef("--certificates: %w", err)
 		}
 	}
@@ -135,7 +136,8 @@ func (c *Certificate) issueAt(ctx context.Context, endpoint string, x *IssuedCer
 	ctx, cancel := context.WithTimeout(ctx, mapCallTime)
 	defer cancel()
 	if endpoint != "" {
-		if endpoint, err = withScheme(ctx, endpoint); err != nil {
+		endpoint, err = withScheme(ctx, endpoint)
+		if err != nil {
 			return err
 		}
 		if os.Getenv("AWS_ENDPOINT_URL") == "" { // for a profile that assumes a role

@@ -51,9 +51,12 @@ func (o *Daemon) openVolume(ctx context.Context, state *Record, log *slog.Logger
 			if err != nil || v.NBD == "" {
 				return nil, NoNBD()
 			}
-			listed, cfg.Servers, secure = v, []string{u.Host}, u.Scheme == "nbds"
+			listed = v
+			cfg.Servers = []string{u.Host}
+			secure = u.Scheme == "nbds"
 			if secure && o.Certificates == "" {
-				if state.Endpoints, err = certificateEndpoints(ctx, api); err != nil {
+				state.Endpoints, err = certificateEndpoints(ctx, api)
+				if err != nil {
 					return nil, err
 				}
 			}
@@ -84,7 +87,8 @@ func (o *Daemon) openVolume(ctx context.Context, state *Record, log *slog.Logger
 				cfg.Servers = []string{cert.address}
 			}
 		}
-		if cfg.Servers = append(cfg.Servers, known...); len(cfg.Servers) == 0 {
+		cfg.Servers = append(cfg.Servers, known...)
+		if len(cfg.Servers) == 0 {
 			return nil, cmderr.Usagef("--certificates needs --node or access to the admin API")
 		}
 		v, err := failover.Open(ctx, cfg)
@@ -140,7 +144,8 @@ func certificateEndpoints(ctx context.Context, api *Admin) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	near, far := []string{os.Getenv("AWS_ENDPOINT_URL"), api.S3}, []string{}
+	near := []string{os.Getenv("AWS_ENDPOINT_URL"), api.S3}
+	far := []string{}
 	for _, z := range zones {
 		for _, n := range z.Nodes {
 			host, port, err := net.SplitHostPort(n.S3)

@@ -62,7 +62,9 @@ func Describe(d blockdev.Device) *Mapping {
 	var running bool
 	switch m.PID, running = mappingOwner(d.Name); {
 	case !running:
-		m.State, m.Node, m.Worker = mapStopped, "", 0
+		m.State = mapStopped
+		m.Node = ""
+		m.Worker = 0
 	case m.Node == "":
 		m.State = mapReconnecting
 	}
@@ -149,7 +151,8 @@ func forgetMapping(name string) error {
 func unlockMapping(name string, lock *os.File) (err error) {
 	defer lock.Close()
 	if _, exists := blockdev.Find(name); !exists {
-		if err = os.Remove(filepath.Join(mapStateDir, name+".json")); errors.Is(err, fs.ErrNotExist) {
+		err = os.Remove(filepath.Join(mapStateDir, name+".json"))
+		if errors.Is(err, fs.ErrNotExist) {
 			err = nil
 		}
 		err = errors.Join(err, blockdev.Unlink(name))

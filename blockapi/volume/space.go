@@ -52,7 +52,8 @@ func (v *Volume) wakeCompactor() {
 // compactForSpace copies the family's sparse blobs without waiting for the next regular
 // compaction. It keeps no blob from being reclaimed: one that dies needs no copy.
 func (v *Volume) compactForSpace(ctx context.Context) error {
-	tight, thorough := v.space.tight.asked.Load(), v.space.thorough.asked.Load()
+	tight := v.space.tight.asked.Load()
+	thorough := v.space.thorough.asked.Load()
 	s := capacity.Of(ctx, v.cfg.Store, v.family, capacity.Cached)
 	percent := sparsePercent
 	// Copies need room too, so they begin before the last of it is gone.
@@ -115,7 +116,8 @@ func (v *Volume) discardIfUnused(ctx context.Context, blob store.Placed) {
 func (v *Volume) flushFailed(err error) (full bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if v.flush.full = nil; !store.Is(err, store.KindNoSpace) {
+	v.flush.full = nil
+	if !store.Is(err, store.KindNoSpace) {
 		return false
 	}
 	v.flush.full = err

@@ -37,10 +37,12 @@ func OpenUnowned(ctx context.Context, cfg Config, family store.NS, b machine.Bra
 
 func (u *Unowned) open(ctx context.Context) (err error) {
 	v := u.v
-	if u.row, err = v.rows.Volume(ctx, v.family, v.branch); err != nil {
+	u.row, err = v.rows.Volume(ctx, v.family, v.branch)
+	if err != nil {
 		return err
 	}
-	if v.pages, err = crypt.Open(ctx, v.cfg.Keys, v.family, &u.row.Volume.Encryption); err != nil {
+	v.pages, err = crypt.Open(ctx, v.cfg.Keys, v.family, &u.row.Volume.Encryption)
+	if err != nil {
 		return err
 	}
 	r, err := wal.Peek(ctx, &wal.Config{

@@ -74,7 +74,8 @@ func (w *worker) underLock(f *os.File, kind lockKind, mode lockMode, step func()
 		return err
 	}
 	others := w.state.holders.Add(mode.weight()) - mode.weight()
-	writers, readers := others/exclusive.weight(), others%exclusive.weight()
+	writers := others / exclusive.weight()
+	readers := others % exclusive.weight()
 	if writers > 0 || mode == exclusive && readers > 0 {
 		return fmt.Errorf("two holders: got the lock on %s while it had %d exclusive and %d shared holders", f.Name(), writers, readers)
 	}

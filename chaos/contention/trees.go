@@ -108,7 +108,8 @@ func (t tree) change(root string, round int) error {
 			return err
 		}
 	}
-	name, data := fmt.Sprint("journal", round), content("journal", int64(round), 3000)
+	name := fmt.Sprint("journal", round)
+	data := content("journal", int64(round), 3000)
 	t[name] = entry{data: string(data), links: 1}
 	return os.WriteFile(filepath.Join(root, name), data, 0o644)
 }

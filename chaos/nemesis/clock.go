@@ -29,9 +29,11 @@ func (f *Fault) clockStep(ctx context.Context) error {
 	var writes samples
 	var retained []func() error
 	for i := range clockBuckets {
-		bucket, version := fmt.Sprintf("%s-locked-%d", Resource, i), ""
+		bucket := fmt.Sprintf("%s-locked-%d", Resource, i)
+		version := ""
 		err := eventually(ctx, "write a retained object", func(ctx context.Context) (err error) {
-			if err = p.CreateBucket(ctx, bucket, true); err == nil {
+			err = p.CreateBucket(ctx, bucket, true)
+			if err == nil {
 				version, err = p.PutRetained(ctx, bucket, key, retention)
 			}
 			return err
@@ -80,7 +82,8 @@ func (f *Fault) expectRetained(ctx context.Context, bucket, key, version string)
 	deleted := false
 	err := eventually(ctx, "try to delete a retained object", func(ctx context.Context) error {
 		err := f.Clients.Probe.DeleteObject(ctx, bucket, key, version)
-		if deleted = err == nil; workload.IsDenied(err) {
+		deleted = err == nil
+		if workload.IsDenied(err) {
 			return nil
 		}
 		return err

@@ -33,7 +33,8 @@ func (f *Fault) clusterFull(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if sets[i] = (samples{f.objectSample(), volume}); len(f.Clients.Mounts) > 0 {
+		sets[i] = (samples{f.objectSample(), volume})
+		if len(f.Clients.Mounts) > 0 {
 			sets[i] = append(sets[i], f.fileSample(late.Dir))
 		}
 		if err := sets[i].write(ctx, "before the disks are full"); err != nil {

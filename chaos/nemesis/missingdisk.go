@@ -22,7 +22,8 @@ const DownOut = 20 * time.Second
 // brings the disk back later: in half of the cases after it was marked out.
 func (f *Fault) missingDisk(ctx context.Context) error {
 	disk, away := f.dataDir(), f.dataDir()+".away"
-	empty, longer := f.Rand.IntN(3) > 0, oneOf(f, 0, DownOut+5*time.Second)
+	empty := f.Rand.IntN(3) > 0
+	longer := oneOf(f, 0, DownOut+5*time.Second)
 	f.Say("%s starts without %s for %v", f.Victim.Name, disk, f.Hold+longer)
 	err := f.offline(ctx, func() error {
 		if err := os.Rename(disk, away); err != nil || !empty {

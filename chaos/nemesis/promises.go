@@ -22,7 +22,8 @@ var backgrounds = []half{
 // promises checks a promise at a random moment of another fault, and one right after it, while
 // the shards that the victims missed are not backfilled yet.
 func (f *Fault) promises(ctx context.Context) error {
-	background, impaired := f.possible(backgrounds), nodes{f.Victim}
+	background := f.possible(backgrounds)
+	impaired := nodes{f.Victim}
 	if background.name == "zone-loss" {
 		impaired = f.zone()
 	}

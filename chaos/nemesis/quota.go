@@ -15,7 +15,8 @@ func (f *Fault) quota(ctx context.Context) error {
 		return err
 	}
 	// The commands are completed with a limit; 0 lifts it.
-	buckets, files := []string{"account", "quota", "root", "--bytes"}, []string{"account", "quota", "root", "--file-bytes"}
+	buckets := []string{"account", "quota", "root", "--bytes"}
+	files := []string{"account", "quota", "root", "--file-bytes"}
 	expected := workload.IsOverQuota
 	if f.Rand.IntN(3) == 0 && f.Clients.SmallFiles != nil {
 		f.Say("the buckets may hold 1 byte and the filesystem 1 inode for %v", f.Hold)

@@ -94,7 +94,8 @@ func (f *Fault) fewDescriptors(ctx context.Context) error {
 
 // checkWhileStarved checks two promises, once the cluster has had time to notice the fault.
 func (f *Fault) checkWhileStarved(ctx context.Context, mustReport bool) error {
-	impaired, noticed := nodes{f.Victim}, time.Now().Add(noticeTime)
+	impaired := nodes{f.Victim}
+	noticed := time.Now().Add(noticeTime)
 	if err := errors.Join(f.writeCanaries(ctx, impaired), retry.Sleep(ctx, time.Until(noticed))); err != nil {
 		return err
 	}
@@ -103,7 +104,8 @@ func (f *Fault) checkWhileStarved(ctx context.Context, mustReport bool) error {
 		return err
 	}
 	for range 2 {
-		if err = f.checkPromiseWithin(ctx, f.Hold/2, impaired); err != nil {
+		err = f.checkPromiseWithin(ctx, f.Hold/2, impaired)
+		if err != nil {
 			break
 		}
 	}
@@ -153,7 +155,8 @@ func (f *Fault) withOwnDataDisk(ctx context.Context, during func() error) (err e
 	if err != nil {
 		return err
 	}
-	if err = start(ctx, f.Victim); err == nil {
+	err = start(ctx, f.Victim)
+	if err == nil {
 		_, err = f.Victim.WaitClean(ctx)
 	}
 	if err == nil {

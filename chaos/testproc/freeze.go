@@ -19,7 +19,8 @@ mountpoint "$0" >&2 && fsfreeze --freeze "$0" || exit
 echo frozen; read -r _; exec fsfreeze --unfreeze "$0" 2>/dev/null`
 	var stderr bytes.Buffer
 	cmd := exec.Command("sh", "-c", script, dir)
-	cmd.Stderr, cmd.SysProcAttr = &stderr, &syscall.SysProcAttr{Setpgid: true}
+	cmd.Stderr = &stderr
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	in, err := cmd.StdinPipe()
 	if err != nil {
 		return nil, err

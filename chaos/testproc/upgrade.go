@@ -30,7 +30,8 @@ func PreviousOf(ctx context.Context, binary string) (*Previous, error) {
 
 // Install chooses the binary of a node's next start: Options.Previous, or Options.Binary.
 func (c *Cluster) Install(n *Node, previous bool) {
-	if n.previous = nil; previous {
+	n.previous = nil
+	if previous {
 		n.previous = c.opts.Previous
 	}
 }

@@ -27,7 +27,8 @@ func Balanced(ctx context.Context, c *testproc.Cluster) (slowest time.Duration, 
 	transport := &http.Transport{DialContext: func(ctx context.Context, network, _ string) (conn net.Conn, err error) {
 		for range c.Nodes() {
 			at, _ := url.Parse(c.Nodes()[int(turn.Add(1))%len(c.Nodes())].S3)
-			if conn, err = new(net.Dialer).DialContext(ctx, network, at.Host); err == nil {
+			conn, err = new(net.Dialer).DialContext(ctx, network, at.Host)
+			if err == nil {
 				break
 			}
 		}
@@ -35,7 +36,8 @@ func Balanced(ctx context.Context, c *testproc.Cluster) (slowest time.Duration, 
 	}}
 	defer transport.CloseIdleConnections()
 	options := gateways[0].Options()
-	options.Retryer, options.HTTPClient = nil, &http.Client{Transport: transport}
+	options.Retryer = nil
+	options.HTTPClient = &http.Client{Transport: transport}
 	p := &Probe{gateways: []*s3.Client{s3.New(options)}}
 	for i := 0; retry.Sleep(ctx, pace) == nil; i++ {
 		for _, call := range []func(context.Context, string, string) error{p.PutObject, p.GetObject} {

@@ -68,7 +68,8 @@ func NewCanaries(ctx context.Context, c *testproc.Cluster, log *history.Log) (*C
 // acknowledged, and returns the errors of the others.
 func (c *Canaries) Write(ctx context.Context, g Gateway) error {
 	var writes sync.WaitGroup
-	objects, errs := make([]Object, len(ObjectSizes)), make([]error, len(ObjectSizes))
+	objects := make([]Object, len(ObjectSizes))
+	errs := make([]error, len(ObjectSizes))
 	for i, size := range ObjectSizes {
 		c.last++
 		objects[i] = Object{canaryResource, fmt.Sprint(int64(c.last)), c.last, size}

@@ -69,7 +69,8 @@ func (d *directory) change(mount string, next func() history.Value, rng *rand.Ra
 		v = next()
 	}
 	at := func(name string) string { return filepath.Join(mount, d.path, name) }
-	fresh, names := strconv.FormatInt(int64(v), 10), slices.Sorted(maps.Keys(d.files))
+	fresh := strconv.FormatInt(int64(v), 10)
+	names := slices.Sorted(maps.Keys(d.files))
 	draft := slices.IndexFunc(names, func(name string) bool { return strings.HasSuffix(name, draftSuffix) })
 	after := maps.Clone(d.files)
 	var err error

@@ -52,7 +52,8 @@ type Probe struct {
 // may be started during the call.
 func NewProbe(ctx context.Context, c *testproc.Cluster, fuse bool) (p *Probe, err error) {
 	p = &Probe{}
-	if p.gateways, err = s3Clients(c); err == nil && fuse {
+	p.gateways, err = s3Clients(c)
+	if err == nil && fuse {
 		p.thread, err = startThread(ctx)
 	}
 	return p, err

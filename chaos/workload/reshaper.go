@@ -194,10 +194,12 @@ func (r *Reshaper) list(ctx context.Context, rng *rand.Rand) error {
 		if err := CheckPage(r.landmarks, after, keys, more); err != nil {
 			return err
 		}
-		if r.Counts.Pages++; !more {
+		r.Counts.Pages++
+		if !more {
 			break
 		}
-		in.ContinuationToken, after = out.NextContinuationToken, keys[len(keys)-1]
+		in.ContinuationToken = out.NextContinuationToken
+		after = keys[len(keys)-1]
 	}
 	return nil
 }

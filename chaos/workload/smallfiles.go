@@ -186,7 +186,8 @@ func (s *SmallFiles) noteWritten() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.totals.Written++
-	s.stall, s.lastAck = max(s.stall, time.Since(s.lastAck)), time.Now()
+	s.stall = max(s.stall, time.Since(s.lastAck))
+	s.lastAck = time.Now()
 }
 
 func (s *SmallFiles) noteLost(err error) {
@@ -217,7 +218,8 @@ func (w *writer) burst(rng *rand.Rand) (interruptible string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if d := w.current; d == nil || d.calls >= directoryCalls || d.ifApplied != nil || d.checked {
-		if w.current = nil; w.makeRoom(rng) != nil || w.begin() != nil {
+		w.current = nil
+		if w.makeRoom(rng) != nil || w.begin() != nil {
 			return ""
 		}
 	}

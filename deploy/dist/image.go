@@ -23,7 +23,8 @@ const imageUser = 65532
 // `docker load` needs.
 func (r *release) writeImage(w io.Writer, b binary) error {
 	var layer bytes.Buffer
-	zip, unpacked := gzip.NewWriter(&layer), digest.SHA256.Digester()
+	zip := gzip.NewWriter(&layer)
+	unpacked := digest.SHA256.Digester()
 	if err := errors.Join(r.writeLayer(io.MultiWriter(zip, unpacked.Hash()), b), zip.Close()); err != nil {
 		return err
 	}
@@ -39,7 +40,8 @@ func (r *release) writeImage(w io.Writer, b binary) error {
 		t.err = errors.Join(t.err, err)
 		return data
 	}
-	platform, v2 := oci.Platform{OS: "linux", Architecture: b.arch}, specs.Versioned{SchemaVersion: 2}
+	platform := oci.Platform{OS: "linux", Architecture: b.arch}
+	v2 := specs.Versioned{SchemaVersion: 2}
 	files := blob(oci.MediaTypeImageLayerGzip, layer.Bytes())
 	config := blob(oci.MediaTypeImageConfig, encode(oci.Image{
 		Created: &r.date, Platform: platform, Config: r.imageConfig(),
@@ -54,7 +56,8 @@ func (r *release) writeImage(w io.Writer, b binary) error {
 	var names []string
 	for _, tag := range []string{r.version, "latest"} {
 		manifest.Annotations = map[string]string{oci.AnnotationRefName: tag, "io.containerd.image.name": "docker.io/library/cairn:" + tag}
-		index.Manifests, names = append(index.Manifests, manifest), append(names, "cairn:"+tag)
+		index.Manifests = append(index.Manifests, manifest)
+		names = append(names, "cairn:"+tag)
 	}
 	t.file(oci.ImageLayoutFile, encode(oci.ImageLayout{Version: oci.ImageLayoutVersion}), 0o644)
 	t.file(oci.ImageIndexFile, encode(index), 0o644)

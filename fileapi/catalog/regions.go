@@ -46,7 +46,8 @@ func (c *Catalog) CheckSplit(ctx context.Context, f *Filesystem, at machine.Ino)
 		return err
 	}
 	e := &store.Error{Op: "split filesystem", Kind: store.KindInvalid, Resource: f.Name, Err: fmt.Errorf("no region begins at %016x", uint64(at))}
-	if e.Hint = "give the path of a directory"; at == machine.Root {
+	e.Hint = "give the path of a directory"
+	if at == machine.Root {
 		e.Err = fmt.Errorf("the directory is in the root's region")
 		e.Hint = "choose one that was created at cluster version 3 or later, and not in a replica"
 	}

@@ -35,10 +35,12 @@ func (c *Catalog) Subdirectories(ctx context.Context, f *Filesystem, path string
 			return nil, false, err
 		}
 		for _, e := range page.List {
-			if truncated = examined == maxEntriesExamined || len(found) == maxSubdirectories; truncated {
+			truncated = examined == maxEntriesExamined || len(found) == maxSubdirectories
+			if truncated {
 				break
 			}
-			if after, examined = e.Cookie, examined+1; e.Type != machine.TypeDir {
+			after, examined = e.Cookie, examined+1
+			if e.Type != machine.TypeDir {
 				continue
 			}
 			space, err := rows.Space(ctx, e.Ino)

@@ -56,7 +56,9 @@ func (p *pass) claim(ctx context.Context, stalled uint64) error {
 		return errClaimed
 	}
 	p.busy = p.round != 0 && s.Touched >= p.round && !capacity.Of(ctx, p.blobs, p.fs.NS, capacity.Cached).Short
-	p.round, p.claimed, p.rested = s.Round, time.Now(), time.Now()
+	p.round = s.Round
+	p.claimed = time.Now()
+	p.rested = time.Now()
 	return nil
 }
 
@@ -67,7 +69,8 @@ func (p *pass) yield(ctx context.Context) error {
 		rest *= busyRest
 	}
 	retry.Sleep(ctx, min(rest, renewEvery))
-	if p.rested = time.Now(); time.Since(p.claimed) >= renewEvery {
+	p.rested = time.Now()
+	if time.Since(p.claimed) >= renewEvery {
 		return p.claim(ctx, 0)
 	}
 	return ctx.Err()
@@ -101,7 +104,8 @@ func (p *pass) run(ctx context.Context, backlog *machine.Backlog) error {
 	for _, percent := range []uint8{10, 50, 100} {
 		q := &machine.ListCandidates{Percent: percent}
 		err := p.repeat(ctx, func() (bool, error) {
-			if q.Before = began; percent == 100 && p.busy {
+			q.Before = began
+			if percent == 100 && p.busy {
 				q.Before -= min(began, coldRounds)
 			}
 			page, err := p.rows.Candidates(ctx, q)
@@ -136,7 +140,8 @@ func (p *pass) prepare(ctx context.Context, backlog *machine.Backlog) (candidate
 	if err != nil {
 		return false, err
 	}
-	if backlog, err = p.rows.Backlog(ctx); err != nil || !backlog.Candidates {
+	backlog, err = p.rows.Backlog(ctx)
+	if err != nil || !backlog.Candidates {
 		return false, err
 	}
 	return true, p.claim(ctx, 0)

@@ -33,7 +33,8 @@ type group struct {
 
 // examine returns the blobs that may be rewritten, of some candidates and their small neighbors.
 func (p *pass) examine(ctx context.Context, candidates []machine.BlobKey) (found []*source, err error) {
-	queue, seen := slices.Clone(candidates), make(map[machine.BlobKey]bool)
+	queue := slices.Clone(candidates)
+	seen := make(map[machine.BlobKey]bool)
 	for i := 0; i < len(queue); i++ {
 		key := queue[i]
 		if seen[key] {
@@ -108,7 +109,9 @@ func plan(sources []*source) (all []*batch) {
 			open[s.group], all = b, append(all, b)
 		}
 		b.sources = append(b.sources, s)
-		b.size, b.live, b.spans = b.size+s.size, b.live+s.live, b.spans+len(s.Live)
+		b.size += s.size
+		b.live += s.live
+		b.spans += len(s.Live)
 	}
 	all = slices.DeleteFunc(all, (*batch).futile)
 	slices.SortStableFunc(all, func(a, b *batch) int { return emptier(a.live, a.size, b.live, b.size) })

@@ -28,28 +28,35 @@ func (p *pass) rewrite(ctx context.Context, b *batch) error {
 	}
 	buf := p.data.Buffer(b.live)
 	defer p.data.FreeBuffer(buf)
-	x, size, read := &machine.Relocate{Home: b.sources[0].From.Home}, 0, &batch{}
+	x := &machine.Relocate{Home: b.sources[0].From.Home}
+	size := 0
+	read := &batch{}
 	for _, s := range b.sources {
 		if err := p.readLive(ctx, s, buf[size:size+s.live]); err != nil {
 			s.unreadable = fmt.Errorf("read a blob of %v: %w", s.From.Home, err)
 			continue
 		}
 		size += s.live
-		x.Moves, read.sources, read.live = append(x.Moves, s.Move), append(read.sources, s), size
+		x.Moves = append(x.Moves, s.Move)
+		read.sources = append(read.sources, s)
+		read.live = size
 	}
 	if read.futile() {
 		return ctx.Err()
 	}
 	// The copy frees more than it takes, and may be the only way out of a full cluster.
 	var err error
-	if x.To, err = p.data.Put(capacity.WithReserve(ctx), p.rows.Owner(x.Home), b.sources[0].class, buf[:size]); err != nil {
+	x.To, err = p.data.Put(capacity.WithReserve(ctx), p.rows.Owner(x.Home), b.sources[0].class, buf[:size])
+	if err != nil {
 		return err
 	}
 	used := false
-	if err = p.verify(ctx, x.To.Ref, buf[:size]); err == nil {
+	err = p.verify(ctx, x.To.Ref, buf[:size])
+	if err == nil {
 		used, err = p.rows.Relocate(ctx, x)
 	}
-	if p.progress = p.progress || used; !used {
+	p.progress = p.progress || used
+	if !used {
 		_ = p.rows.Discard(ctx, x.Home, x.To) // else the orphan scan finds it
 	}
 	return err

@@ -53,7 +53,8 @@ func (b *bridge) drain(cancel <-chan struct{}, in *fuse.InHeader, name string, p
 			defer stop()
 			err = fs.Drain(ctx)
 		}
-		if outcome = fs.Lost(); errors.Is(err, context.DeadlineExceeded) {
+		outcome = fs.Lost()
+		if errors.Is(err, context.DeadlineExceeded) {
 			outcome, err = notDrained(""), nil
 		}
 		return err
@@ -90,7 +91,8 @@ func (m *Mounted) Lost(ctx context.Context) error {
 func (m *Mounted) report(ctx context.Context, name string, timeout time.Duration) (lost, err error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	value, done := make([]byte, machine.MaxXattr), make(chan error, 1)
+	value := make([]byte, machine.MaxXattr)
+	done := make(chan error, 1)
 	go func() {
 		n, err := unix.Getxattr(m.Dir, name, value)
 		if errors.Is(err, syscall.ECONNABORTED) { // the process crashed, and another may answer

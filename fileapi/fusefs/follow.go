@@ -94,7 +94,9 @@ func (f *follower) start() {
 		return
 	}
 	life, end := context.WithCancel(context.Background())
-	f.life, f.end, f.tasks = life, end, new(sync.WaitGroup)
+	f.life = life
+	f.end = end
+	f.tasks = new(sync.WaitGroup)
 	f.tasks.Go(func() { f.run(life) })
 }
 

@@ -277,7 +277,9 @@ func (p *pages) setLocked(f *cachedFile, a *machine.Attr, began ticket) {
 	if valid || size > f.extent {
 		f.extent = size
 	}
-	f.known, f.data, f.size = true, a.Data, a.Size
+	f.known = true
+	f.data = a.Data
+	f.size = a.Size
 	f.updated = p.events.Add(1)
 }
 

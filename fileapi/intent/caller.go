@@ -138,7 +138,8 @@ func (c *caller) fetch(ps *pages, q askRows) error {
 		for _, s := range todo {
 			q.spans = append(q.spans, ps.unknown(s)...)
 		}
-		if todo = q.spans; len(todo) == 0 {
+		todo = q.spans
+		if len(todo) == 0 {
 			return nil
 		}
 		if !q.instant {

@@ -112,7 +112,8 @@ func (a *attempt) run(m *missing) ([]byte, error) {
 func (a *attempt) gather(r *rehearsal, m *missing) error {
 	for sure := []span{m.certain()}; ; sure = nil {
 		needs, err := r.needed(r, func(t *Txn) {
-			if t.firstTime = a.first; a.first == 0 {
+			t.firstTime = a.first
+			if a.first == 0 {
 				t.firstTime = m.at
 			}
 			_, _ = a.p.Run(t, m.at, a.cmd)

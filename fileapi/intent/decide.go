@@ -182,7 +182,8 @@ func (x *abort) apply(p *Protocol, tx store.Txn, _ store.Time) ([]byte, error) {
 	if err != nil || slices.Contains(f.aborted, x.id) {
 		return nil, err
 	}
-	if f.aborted = append(f.aborted, x.id); len(f.aborted) > maxAborted {
+	f.aborted = append(f.aborted, x.id)
+	if len(f.aborted) > maxAborted {
 		f = &fence{epoch: f.epoch + 1}
 	}
 	tx.Put(p.Intents, p.rangeKey(tx), fenceSuffix, encode(f))

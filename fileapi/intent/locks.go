@@ -181,7 +181,8 @@ func (x *finish) wire(c *wire.Coder) {
 
 func (x *finish) apply(p *Protocol, tx store.Txn, at store.Time) ([]byte, error) {
 	l, err := p.intents(tx, p.rangeKey(tx))
-	reply, i := encode(&reached{rangeOf(tx), at, nil}), l.index(x.id)
+	reply := encode(&reached{rangeOf(tx), at, nil})
+	i := l.index(x.id)
 	if err != nil || i < 0 {
 		return reply, err
 	}
@@ -189,7 +190,8 @@ func (x *finish) apply(p *Protocol, tx store.Txn, at store.Time) ([]byte, error)
 		if !p.allows(l[i].locks, c.span()) { // it is of another range, or of a part of this one that has finished
 			continue
 		}
-		key, suffix := keyOf(c.address), []byte(c.address[KeySize:])
+		key := keyOf(c.address)
+		suffix := []byte(c.address[KeySize:])
 		if err := p.Write(tx, c.col, key, suffix, c.value); err != nil {
 			return nil, err
 		}

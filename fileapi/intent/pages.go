@@ -128,7 +128,9 @@ func (c *cursor) SeekGE(key, suffix []byte) bool { return c.seek(address(key, su
 
 func (c *cursor) seek(address string) bool {
 	rest := c.span
-	c.begun, c.row, rest.lo = true, nil, max(c.lo, address)
+	c.begun = true
+	c.row = nil
+	rest.lo = max(c.lo, address)
 	if c.err == nil && !rest.empty() {
 		c.row, c.err = c.first(rest)
 	}

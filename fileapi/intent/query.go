@@ -30,7 +30,8 @@ func (p *Protocol) Ask(ctx context.Context, call store.Call, query []byte) ([]by
 		switch {
 		case details(err, reasonMissing, &m):
 			needs, err = append(needs, m.certain()), nil
-			if round++; round > singleRounds || m.hi != after(m.lo) {
+			round++
+			if round > singleRounds || m.hi != after(m.lo) {
 				needs, err = c.rehearseQuery(query, needs)
 			}
 		case details(err, reasonLocked, &l):
@@ -46,7 +47,8 @@ func (p *Protocol) Ask(ctx context.Context, call store.Call, query []byte) ([]by
 			return nil, err
 		}
 		x := &withRows{query: query}
-		if err = c.fetch(&x.pages, askRows{spans: needs, ahead: slack, instant: true}); err == nil {
+		err = c.fetch(&x.pages, askRows{spans: needs, ahead: slack, instant: true})
+		if err == nil {
 			reply, err = call.Send(ctx, call.Key, message(queryWithRows, x))
 		}
 	}

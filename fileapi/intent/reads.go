@@ -83,7 +83,8 @@ func (x *askRows) read(p *Protocol, rd store.Reader) ([]byte, error) {
 	var l intents
 	if x.instant {
 		var err error
-		if l, err = p.intents(rd, p.rangeKey(rd)); err != nil {
+		l, err = p.intents(rd, p.rangeKey(rd))
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -106,12 +107,15 @@ func (x *askRows) read(p *Protocol, rd store.Reader) ([]byte, error) {
 
 // page reads a span, and takes its size off room. The page may end before the span, or behind it.
 func (x *askRows) page(rd store.Reader, s span, room *int) (page, error) {
-	p, ahead, size := page{span: span{col: s.col, interval: s.interval}}, int(x.ahead), 0
+	p := page{span: span{col: s.col, interval: s.interval}}
+	ahead := int(x.ahead)
+	size := 0
 	key, suffix := keyOf(s.lo), []byte(s.lo[KeySize:])
 	*room -= s.size()
 	if s.hi == after(s.lo) && (x.instant || ahead == 0) {
 		b, ok, err := rd.Get(s.col, key, suffix)
-		if *room -= len(b); ok {
+		*room -= len(b)
+		if ok {
 			p.rows = []row{{s.lo, bytes.Clone(b)}}
 		}
 		return p, err

@@ -96,7 +96,8 @@ func (s span) size() int { return len(s.lo) + len(s.hi) + 6 }
 // divide returns the parts of spans inside an interval, and those outside.
 func divide(spans []span, i interval) (inside, outside []span) {
 	add := func(to *[]span, s span, part interval) {
-		if s.interval = s.and(part); !s.empty() {
+		s.interval = s.and(part)
+		if !s.empty() {
 			*to = append(*to, s)
 		}
 	}
@@ -134,7 +135,8 @@ func joined(spans []span) []span {
 func head[T any](items []T, size func(T) int) int {
 	sum := 0
 	for i, item := range items {
-		if sum += size(item); i > 0 && sum > messageBytes {
+		sum += size(item)
+		if i > 0 && sum > messageBytes {
 			return i
 		}
 	}

@@ -79,7 +79,8 @@ func (t *Txn) Leaderless() bool { return store.Leaderless(t.Reader) }
 
 // Step counts a step along rows that refer to each other, and fails if the request should stop.
 func (t *Txn) Step() error {
-	if t.steps++; t.steps > maxSteps {
+	t.steps++
+	if t.steps > maxSteps {
 		return t.fail(aborted())
 	}
 	return t.err
@@ -164,7 +165,8 @@ func (t *Txn) Delete(col store.Col, key, suffix []byte) {
 
 // write checks a change against the locks, and keeps it if it is for another range.
 func (t *Txn) write(col store.Col, key, suffix, value []byte) (local bool) {
-	if local = t.Local(key); local && len(t.intents) == 0 {
+	local = t.Local(key)
+	if local && len(t.intents) == 0 {
 		return true
 	}
 	c := change{col, row{address(key, suffix), value}}

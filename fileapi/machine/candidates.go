@@ -107,11 +107,13 @@ func (c *Client) BlobUse(ctx context.Context, key BlobKey) (*BlobUse, error) {
 			return &u, err
 		}
 		all.Ref, all.Tier = u.Ref, min(all.Tier, u.Tier)
-		all.Live, all.Inos = Union(append(all.Live, u.Live...)), append(all.Inos, u.Inos...)
+		all.Live = Union(append(all.Live, u.Live...))
+		all.Inos = append(all.Inos, u.Inos...)
 		if len(u.Neighbors) > len(all.Neighbors) {
 			all.Neighbors = u.Neighbors
 		}
-		if q.From = u.Next; u.Next == (Place{}) {
+		q.From = u.Next
+		if u.Next == (Place{}) {
 			all.Inos = slices.Compact(all.Inos)
 			return all, nil
 		}

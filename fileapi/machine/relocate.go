@@ -81,7 +81,8 @@ type CopiedSpans struct {
 
 // Layout returns where the moves' spans are in the new blob.
 func (x *Relocate) Layout() (map[BlobKey]CopiedSpans, error) {
-	all, at := make(map[BlobKey]CopiedSpans, len(x.Moves)), uint32(0)
+	all := make(map[BlobKey]CopiedSpans, len(x.Moves))
+	at := uint32(0)
 	for i, m := range x.Moves {
 		if x.Home == 0 || m.From.Blob == x.To.Blob || int(at)+m.Live.Bytes() > int(x.To.Len) {
 			return nil, Refuse(store.KindInvalid, ReasonBlob, "move %d to blob %s", i, x.To.Blob)
@@ -103,7 +104,8 @@ func (c *Client) Relocate(ctx context.Context, x *Relocate) (used bool, err erro
 	for step := *x; ; {
 		var r Relocated
 		err := c.Do(ctx, x.Home, OpRelocate, &step, &r, x.To)
-		if used = used || r.Used; err != nil || !r.More {
+		used = used || r.Used
+		if err != nil || !r.More {
 			return used, err
 		}
 		step.At = r.Next

@@ -107,7 +107,8 @@ func (n *inode) stage(ctx context.Context) (bool, error) {
 		}
 		size := 0
 		for _, p := range n.mu.pieces {
-			if size += n.fs.blobs.SmallSize(p.size); p.atEnd || p.era != n.mu.era {
+			size += n.fs.blobs.SmallSize(p.size)
+			if p.atEnd || p.era != n.mu.era {
 				return false, nil
 			}
 		}
@@ -131,7 +132,8 @@ func (n *inode) stage(ctx context.Context) (bool, error) {
 		up := last.up
 		select {
 		case <-up.done:
-			x.Slices, x.Blobs = []machine.Slice{{Off: last.off, Len: uint32(last.size)}}, append(x.Blobs, up.placed)
+			x.Slices = []machine.Slice{{Off: last.off, Len: uint32(last.size)}}
+			x.Blobs = append(x.Blobs, up.placed)
 			return up.err == nil && n.queueLocked(x, 0), nil
 		default:
 		}

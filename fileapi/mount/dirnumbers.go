@@ -55,7 +55,8 @@ func (fs *FS) reserveDirs(ctx context.Context, x *machine.Make) bool {
 		return ctx.Err() == nil
 	}
 	p.drawing = make(chan struct{})
-	count, divided := min(max(2*p.drew, firstDirs), machine.ReservedDirs), l.dirs.layout.First != 0
+	count := min(max(2*p.drew, firstDirs), machine.ReservedDirs)
+	divided := l.dirs.layout.First != 0
 	l.Unlock()
 	numbers, err := give(ctx, fs, false, func(ctx context.Context, s machine.SessionID) ([]machine.Ino, error) {
 		if divided {
@@ -67,7 +68,8 @@ func (fs *FS) reserveDirs(ctx context.Context, x *machine.Make) bool {
 	l.Lock()
 	defer l.Unlock()
 	close(p.drawing)
-	if p.drawing = nil; err == nil {
+	p.drawing = nil
+	if err == nil {
 		p.numbers, p.drew = numbers, count
 	}
 	return err == nil

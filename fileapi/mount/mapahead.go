@@ -44,13 +44,15 @@ func (l *leases) unmappedFrom(n machine.Ino) (tickets []ticket) {
 	if n <= last && last-n < machine.MaxFirstMaps {
 		return nil // its map may be on the way
 	}
-	if l.lastMapped = n; l.singleMaps || n < last || n-last > maxSkipped || !l.trustedLocked() {
+	l.lastMapped = n
+	if l.singleMaps || n < last || n-last > maxSkipped || !l.trustedLocked() {
 		return nil
 	}
 	for next := n; next < n+machine.MaxFirstMaps; next++ {
 		k := l.atLocked(next)
 		if k != nil && k.granted && l.busy[next] == 0 && k.maps == nil && isSmallFile(k.attr) {
-			tickets, l.lastMapped = append(tickets, l.ticketLocked(next, k)), next
+			tickets = append(tickets, l.ticketLocked(next, k))
+			l.lastMapped = next
 		} else if next == n {
 			return nil
 		}

@@ -49,13 +49,17 @@ type wreck struct {
 
 func readWreck(records handover.Records, ids []uint64) *wreck {
 	r := &wreck{queued: make(map[machine.Ino]bool)}
-	st, queue := &r.st, records[handover.Key{Kind: recordQueue}]
+	st := &r.st
+	queue := records[handover.Key{Kind: recordQueue}]
 	acknowledged, ended := queue[0], queue[1]
-	st.Session, st.Unlisted = machine.SessionID(records[handover.Key{Kind: recordSession}][0]), true
+	st.Session = machine.SessionID(records[handover.Key{Kind: recordSession}][0])
+	st.Unlisted = true
 	if acknowledged > ended || queue[2] != 0 {
 		st.Lost = encodeError(notKept("acknowledged operations are lost", errCrashed, "unmount, mount again and repeat the work"))
 	}
-	handles, closed, unreported := make(map[uint64]handover.Key), make(map[machine.Ino]bool), make(map[machine.Ino]bool)
+	handles := make(map[uint64]handover.Key)
+	closed := make(map[machine.Ino]bool)
+	unreported := make(map[machine.Ino]bool)
 	for k, v := range records {
 		switch n := machine.Ino(k.A); k.Kind {
 		case recordHandle:
@@ -95,7 +99,8 @@ func readWreck(records handover.Records, ids []uint64) *wreck {
 		}
 		r.queued[no] = n[3] != 0
 		delete(closed, no)
-		st.Files, r.places = append(st.Files, f), append(r.places, i)
+		st.Files = append(st.Files, f)
+		r.places = append(r.places, i)
 	}
 	if _, dropped := records[handover.Key{Kind: recordDropped}]; dropped || len(unreported) > 0 {
 		st.Dropped = encodeError(notKept("bytes written to closed files are lost", errCrashed, "no application received this error; see the mount's log"))
@@ -120,7 +125,8 @@ func (r *wreck) settle(ctx context.Context, rows *machine.Client) error {
 	if r.st.Session == noSession {
 		return nil
 	}
-	open, gone := slices.DeleteFunc(slices.Collect(maps.Keys(r.queued)), machine.Ino.Past), make(map[machine.Ino]bool)
+	open := slices.DeleteFunc(slices.Collect(maps.Keys(r.queued)), machine.Ino.Past)
+	gone := make(map[machine.Ino]bool)
 	announced := true
 	for first := true; announced && (first || len(open) > 0); first = false {
 		page := open[:min(len(open), machine.MaxPage)]
@@ -128,7 +134,8 @@ func (r *wreck) settle(ctx context.Context, rows *machine.Client) error {
 		a, err := ask(ctx, func(ctx context.Context) (*machine.Announced, error) {
 			return rows.Announce(ctx, &machine.Announce{Session: r.st.Session, Open: page})
 		})
-		if announced = err == nil; !announced && !rejected(err) {
+		announced = err == nil
+		if !announced && !rejected(err) {
 			return err
 		}
 		for _, n := range a.Stale {
@@ -137,7 +144,8 @@ func (r *wreck) settle(ctx context.Context, rows *machine.Client) error {
 	}
 	for i := range r.st.Files {
 		f := &r.st.Files[i]
-		if f.Announced = announced && !f.Ino.Past(); gone[f.Ino] && r.queued[f.Ino] {
+		f.Announced = announced && !f.Ino.Past()
+		if gone[f.Ino] && r.queued[f.Ino] {
 			f.Uncreated = encodeError(uncreatedInCrash(f.Ino))
 		}
 	}

@@ -94,7 +94,8 @@ func (l *locks) forgetRecords() {
 
 // recordWait notes a lock that may be in its inode's queue, until done is called.
 func (fs *FS) recordWait(x *machine.SetLock) (done func()) {
-	k, l := handover.Key{Kind: recordWait, A: fs.serial.Add(1), B: uint64(x.Ino)}, &x.Lock
+	k := handover.Key{Kind: recordWait, A: fs.serial.Add(1), B: uint64(x.Ino)}
+	l := &x.Lock
 	fs.cfg.StateTable.Set(k, handover.Value{l.Owner, l.Start, l.End, uint64(l.Kind)<<1 | bit(l.Write), uint64(l.PID)})
 	return func() { fs.cfg.StateTable.Delete(k) }
 }

@@ -88,7 +88,8 @@ func (b *behind) spaceLeft() bool {
 		ctx, cancel := context.WithTimeout(b.fs.ctx, creditTime)
 		defer cancel()
 		s, err := b.fs.rows.Space(ctx, machine.Root)
-		w.spaceAsked, w.hasSpace = time.Now(), err == nil && (s.Limit.Bytes == 0 || s.Limit.Bytes >= s.Used.Bytes+minSpace)
+		w.spaceAsked = time.Now()
+		w.hasSpace = err == nil && (s.Limit.Bytes == 0 || s.Limit.Bytes >= s.Used.Bytes+minSpace)
 	}
 	return b.early.hasSpace
 }
@@ -108,7 +109,8 @@ func (b *behind) loseLocked(cause error) {
 	if b.early.lost != nil {
 		return
 	}
-	count, first := b.early.acknowledged-b.ended, b.queue[0].String()
+	count := b.early.acknowledged - b.ended
+	first := b.queue[0].String()
 	b.fs.log.Error("acknowledged operations are lost; the mount accepts no more changes until it is mounted again",
 		"operations", count, "first", first, "err", cause)
 	b.early.lost = notKept(fmt.Sprintf("%d acknowledged operations are lost", count), cause,

@@ -57,7 +57,9 @@ func (m *mounted) recover(ctx context.Context, f *Daemon, name string) error {
 	if err != nil {
 		return err
 	}
-	m.nodes, m.login, m.terms = k.Nodes, k.Login, k.Terms
+	m.nodes = k.Nodes
+	m.login = k.Login
+	m.terms = k.Terms
 	kernel, ids := fusefs.Recover(k.Init, records)
 	var files []mount.File
 	err = m.sup.whileMounted(ctx, func(ctx context.Context) (err error) {

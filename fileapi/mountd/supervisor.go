@@ -46,7 +46,8 @@ func (f *Daemon) Run(ctx context.Context) error {
 		return err
 	}
 	s := &supervision{Worker: w, log: log}
-	if s.stateTable, err = handover.NewStateTable(); err != nil {
+	s.stateTable, err = handover.NewStateTable()
+	if err != nil {
 		log.Warn("the mount will not survive a crash of this process", "err", err)
 	}
 	return f.mount(ctx, f.Source, f.Dir, s)
@@ -68,7 +69,9 @@ func (f *Daemon) supervise(ctx context.Context, dir string, background bool, std
 		Log: log,
 		Command: func() *exec.Cmd {
 			p := handover.Self(roleVariable+"="+role, f.Args...)
-			p.Stdin, p.Stdout, p.Stderr = f.Stdin, f.Stdout, stderr
+			p.Stdin = f.Stdin
+			p.Stdout = f.Stdout
+			p.Stderr = stderr
 			if !background {
 				p.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 			}

@@ -76,7 +76,8 @@ func (s *site) tree(name string) (paths []string) {
 				if e.Name == "src" {
 					return nil
 				}
-				if paths = append(paths, at+e.Name); e.Type == machine.TypeDir {
+				paths = append(paths, at+e.Name)
+				if e.Type == machine.TypeDir {
 					return walk(e.Ino, at+e.Name+"/")
 				}
 				f, err := fs.Open(ctx, &machine.Caller{}, e.Ino, unix.O_RDONLY)

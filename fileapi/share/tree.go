@@ -63,7 +63,8 @@ func sweep(ctx context.Context, fs *mount.FS, share string) (err error) {
 			}
 			found = true
 			// An attempt that still runs must not publish its copy once a file of it is gone.
-			if e.Name, err = retire(ctx, fs, e.Name, share); err == nil {
+			e.Name, err = retire(ctx, fs, e.Name, share)
+			if err == nil {
 				err = removeTree(ctx, fs, machine.Root, e)
 			}
 			if store.Is(err, store.KindNotFound) {

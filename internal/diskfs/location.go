@@ -123,7 +123,8 @@ func (k kernelTables) locateBtrfs(dev uint64, uuid string) (Location, error) {
 		}
 		drives = append(drives, drive)
 	}
-	if drives = slices.Compact(drives); len(drives) == 1 {
+	drives = slices.Compact(drives)
+	if len(drives) == 1 {
 		l.Drive = drives[0]
 	}
 	return l, nil

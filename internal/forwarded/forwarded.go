@@ -86,7 +86,8 @@ func (p Proxies) Resolve(r *http.Request) *http.Request {
 func (p Proxies) client(hops []string) (addr netip.Addr) {
 	for _, hop := range slices.Backward(hops) {
 		var err error
-		if addr, err = netip.ParseAddr(strings.Trim(hop, "[]")); err != nil {
+		addr, err = netip.ParseAddr(strings.Trim(hop, "[]"))
+		if err != nil {
 			withPort, err := netip.ParseAddrPort(hop)
 			if err != nil {
 				return netip.IPv4Unspecified()

@@ -60,7 +60,8 @@ func parameter(element, name string) string {
 func items(h http.Header, name string) (all []string) {
 	for _, line := range h[name] {
 		for item := range strings.SplitSeq(line, ",") {
-			if item = strings.TrimSpace(item); item != "" {
+			item = strings.TrimSpace(item)
+			if item != "" {
 				all = append(all, item)
 			}
 		}

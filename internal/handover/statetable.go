@@ -51,7 +51,8 @@ func NewStateTable() (*StateTable, error) {
 	l := &StateTable{file: os.NewFile(uintptr(fd), "stateTable"), index: make(map[Key]uint32)}
 	const size = stateTableSlots * int(unsafe.Sizeof(slot{}))
 	var memory []byte
-	if err = l.file.Truncate(int64(size)); err == nil {
+	err = l.file.Truncate(int64(size))
+	if err == nil {
 		memory, err = unix.Mmap(fd, 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
 	}
 	if err != nil {
@@ -73,7 +74,8 @@ func (l *StateTable) Set(k Key, v Value) {
 	defer l.mu.Unlock()
 	at, ok := l.index[k]
 	if !ok {
-		if at = l.allocateLocked(); at == 0 {
+		at = l.allocateLocked()
+		if at == 0 {
 			return
 		}
 		l.index[k] = at
@@ -149,7 +151,8 @@ func ReadStateTable(f *os.File) (Records, error) {
 	if slots[0][headerOverflow] != 0 {
 		return nil, errors.New("the process had more open files and locks than can be recovered")
 	}
-	if slots, err = read(1 + slots[0][headerUsed]); err != nil {
+	slots, err = read(1 + slots[0][headerUsed])
+	if err != nil {
 		return nil, err
 	}
 	records := make(Records)

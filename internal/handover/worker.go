@@ -26,7 +26,8 @@ func Supervised(ctx context.Context) (*Worker, context.Context, error) {
 		return nil, nil, err
 	}
 	w := &Worker{c: c}
-	if w.Inherited, err = c.receiveCheckpoint(); err != nil {
+	w.Inherited, err = c.receiveCheckpoint()
+	if err != nil {
 		return nil, nil, err
 	}
 	ctx, stop := context.WithCancel(ctx)

@@ -43,7 +43,8 @@ func InCluster() (*Client, error) {
 	}
 	ca, caErr := os.ReadFile(filepath.Join(accountDir, "ca.crt"))
 	namespace, err := os.ReadFile(filepath.Join(accountDir, "namespace"))
-	if err = cmp.Or(caErr, err); err != nil {
+	err = cmp.Or(caErr, err)
+	if err != nil {
 		return nil, fmt.Errorf("read the pod's service account: %w (set automountServiceAccountToken)", err)
 	}
 	roots := x509.NewCertPool()
@@ -96,7 +97,8 @@ func (c *Client) Do(ctx context.Context, method, path string, in, out any) error
 		return err
 	}
 	defer resp.Body.Close()
-	if body, err = io.ReadAll(resp.Body); err != nil {
+	body, err = io.ReadAll(resp.Body)
+	if err != nil {
 		return err
 	}
 	if resp.StatusCode >= http.StatusMultipleChoices {

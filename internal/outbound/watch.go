@@ -40,7 +40,8 @@ func Watch(next Doer, stall time.Duration) Doer {
 		}
 		ctx, cancel := context.WithCancelCause(r.Context())
 		w := &watchdog{ctx: ctx, cancel: cancel, limit: limit, timer: time.AfterFunc(limit, func() { cancel(ErrStalled) })}
-		if r = r.WithContext(ctx); r.ContentLength > 0 {
+		r = r.WithContext(ctx)
+		if r.ContentLength > 0 {
 			r.Body = &sentBody{ReadCloser: r.Body, watchdog: w}
 		}
 		resp, err := next(r)
@@ -79,7 +80,8 @@ type sentBody struct {
 
 func (b *sentBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
-	if b.sent += int64(n); !b.answered.Load() {
+	b.sent += int64(n)
+	if !b.answered.Load() {
 		b.timer.Reset(b.limit + time.Duration(min(b.sent, sentBuffer)/slowRate)*time.Second)
 	}
 	return n, err

@@ -65,7 +65,8 @@ func (v *Value[T]) startLocked(compute func(context.Context) (T, error)) {
 		r.ended = time.Now()
 		v.mu.Lock()
 		defer v.mu.Unlock()
-		if v.running, v.last = nil, r; r.err != nil {
+		v.running, v.last = nil, r
+		if r.err != nil {
 			v.last = nil // so that the next caller waits, and learns of the failure
 		}
 	}()

@@ -139,7 +139,8 @@ func (b *slowBench) transfer(ctx context.Context, method, url string) error {
 		return err
 	}
 	if method == http.MethodPut {
-		r.Body, r.ContentLength = io.NopCloser(trickle{ctx, bytes.NewReader(b.S3.Data[:largeSize])}), largeSize
+		r.Body = io.NopCloser(trickle{ctx, bytes.NewReader(b.S3.Data[:largeSize])})
+		r.ContentLength = largeSize
 	}
 	resp, err := b.S3.API.Options().HTTPClient.Do(r)
 	if failed, ok := errors.AsType[*neturl.Error](err); ok {

@@ -29,7 +29,8 @@ func (c Cluster) pinPaused(ctx context.Context, finder *leader.Finder) (snaps []
 		}
 	}
 	slices.Sort(groups)
-	if groups = slices.Compact(groups); len(groups) == 1 {
+	groups = slices.Compact(groups)
+	if len(groups) == 1 {
 		groups = nil // one snapshot has them all
 	}
 	each := func(do func(context.Context, uint32, uint64) error) error {
@@ -41,7 +42,8 @@ func (c Cluster) pinPaused(ctx context.Context, finder *leader.Finder) (snaps []
 		wg.Wait()
 		return cmp.Or(errs...)
 	}
-	if err = each(c.Rows.Pause); err == nil {
+	err = each(c.Rows.Pause)
+	if err == nil {
 		snaps, err = pinAll(ctx, c.Fabric, finder, view, view.Groups()...)
 	}
 	ended := each(c.Rows.Resume)

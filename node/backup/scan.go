@@ -37,7 +37,8 @@ func (c Cluster) scanRows(ctx context.Context, visit func(rows []*pb.Row, done, 
 		if err := c.Root.Sync(ctx); err != nil {
 			return err
 		}
-		if queue = missedGroups(c.Root.View(), &scan); len(queue) == 0 {
+		queue = missedGroups(c.Root.View(), &scan)
+		if len(queue) == 0 {
 			return nil
 		}
 	}

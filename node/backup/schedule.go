@@ -104,7 +104,8 @@ func (s Schedule) target(ctx context.Context) (to Target, folder string, err err
 		return offsite.Dir(s.Settings.Target), "", nil
 	}
 	bucket, folder, _ := strings.Cut(rest, "/")
-	if folder = strings.Trim(folder, "/"); folder != "" {
+	folder = strings.Trim(folder, "/")
+	if folder != "" {
 		folder += "/"
 	}
 	client, err := offsite.NewClient(ctx, s.Settings.Endpoint)

@@ -89,7 +89,8 @@ func (c *Client) putShared(l *lane, class store.Class, p *sharedPack) {
 	ctx, cancel := context.WithTimeout(c.life, packTimeout)
 	defer cancel()
 	var full bool
-	if p.receipts, full, p.err = c.putPack(ctx, class, &p.Pack); full || errors.Is(p.err, errNoPackID) {
+	p.receipts, full, p.err = c.putPack(ctx, class, &p.Pack)
+	if full || errors.Is(p.err, errNoPackID) {
 		p.err = nil
 	}
 	for i := range p.receipts {

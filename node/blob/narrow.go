@@ -24,7 +24,8 @@ func (c *Client) BeginRead() capacity.Read { return c.beginRead(0) }
 func (r *read) Narrow(blobs []store.BlobID) {
 	r.of.mu.Lock()
 	defer r.of.mu.Unlock()
-	r.wide, r.blobs = time.Time{}, [2][]store.BlobID{blobs, r.blobs[0]}
+	r.wide = time.Time{}
+	r.blobs = [2][]store.BlobID{blobs, r.blobs[0]}
 }
 
 // Widen implements [capacity.Read].

@@ -75,7 +75,8 @@ func (c *Client) putAlone(ctx context.Context, owner store.Owner, class store.Cl
 			began = now
 		}
 		reclaims := s.Short && s.Reclaimable > 0
-		certain, fits := store.Is(err, store.KindNoSpace), s.Writable >= uint64(len(payload))
+		certain := store.Is(err, store.KindNoSpace)
+		fits := s.Writable >= uint64(len(payload))
 		limit := briefWait
 		switch {
 		case reclaims && (capacity.UsesReserve(ctx) || c.mayMakeRoom(class, len(payload), s.Reclaimable)):

@@ -77,10 +77,12 @@ func (r *round) decide(previous *state) *state {
 		s.cluster, s.trust = r.guess(low, high), guessed
 	case r.count(func(x reading) bool { return slices.Contains(r.voters, x.node) }) >= majorityOf(r.voters):
 		// The root group works, and only the nodes that pad the panel are missing.
-		s.cluster, s.trust = r.guess(r.readings[0].origin, r.readings[len(r.readings)-1].origin), guessed
+		s.cluster = r.guess(r.readings[0].origin, r.readings[len(r.readings)-1].origin)
+		s.trust = guessed
 	case len(r.readings) >= minPanel && 2*len(r.readings) == len(r.panel):
 		// Half of the root group serves reads, and their median outvotes one wrong clock.
-		s.cluster, s.trust = r.readings[len(r.readings)/2].origin, guessed
+		s.cluster = r.readings[len(r.readings)/2].origin
+		s.trust = guessed
 	case previous.trust == guessed:
 		s.cluster, s.trust = previous.cluster, guessed
 	default:

@@ -17,7 +17,8 @@ var notInLabel = regexp.MustCompile(`[^A-Za-z0-9_-]+`)
 func hostName() string {
 	name, _ := os.Hostname()
 	name, _, _ = strings.Cut(name, ".")
-	if name = notInLabel.ReplaceAllString(name, "-"); name == "" {
+	name = notInLabel.ReplaceAllString(name, "-")
+	if name == "" {
 		return "node"
 	}
 	return name[:min(len(name), 63)]

@@ -20,10 +20,12 @@ const JoinTokenEnv = "CAIRN_JOIN_TOKEN"
 // RootAccessKey returns the access key that the environment gives the root account, or two empty
 // strings. getenv is [os.Getenv].
 func RootAccessKey(getenv func(string) string) (id, secret string, err error) {
-	if id, err = ReadSecret(getenv, RootAccessKeyEnv); err != nil {
+	id, err = ReadSecret(getenv, RootAccessKeyEnv)
+	if err != nil {
 		return "", "", err
 	}
-	if secret, err = ReadSecret(getenv, RootSecretKeyEnv); err != nil {
+	secret, err = ReadSecret(getenv, RootSecretKeyEnv)
+	if err != nil {
 		return "", "", err
 	}
 	if (id == "") != (secret == "") {

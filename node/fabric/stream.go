@@ -51,7 +51,8 @@ func (s *stream) send(h streamHeader, m *Message) error {
 	}
 	add := func(p []byte) {
 		n := min(len(p), maxRecord-len(record))
-		if record, p = append(record, p[:n]...), p[n:]; len(p) > 0 {
+		record, p = append(record, p[:n]...), p[n:]
+		if len(p) > 0 {
 			whole := len(p) - len(p)%maxRecord
 			write(record)
 			write(p[:whole])
@@ -84,7 +85,8 @@ func (s *stream) receive() (streamHeader, *Message, error) {
 		method:  Method(binary.BigEndian.Uint16(s.header[1:])),
 		timeout: time.Duration(binary.BigEndian.Uint32(s.header[11:])) * time.Microsecond,
 	}
-	headLen, bodyLen := binary.BigEndian.Uint32(s.header[3:]), binary.BigEndian.Uint32(s.header[7:])
+	headLen := binary.BigEndian.Uint32(s.header[3:])
+	bodyLen := binary.BigEndian.Uint32(s.header[7:])
 	if !fitsStream(int(headLen), int(bodyLen)) {
 		return h, nil, fmt.Errorf("message with a head of %d bytes and a body of %d", headLen, bodyLen)
 	}

@@ -49,7 +49,8 @@ func (p *streamPool) take() *pooledStream {
 	defer p.mu.Unlock()
 	if last := len(p.idle) - 1; last >= 0 {
 		s := p.idle[last]
-		p.idle, p.unused = slices.Delete(p.idle, last, last+1), min(p.unused, last)
+		p.idle = slices.Delete(p.idle, last, last+1)
+		p.unused = min(p.unused, last)
 		return s
 	}
 	if !p.dialing && p.open < maxStreams && time.Now().After(p.nextDial) {
@@ -112,7 +113,8 @@ func (p *streamPool) trim() {
 	p.closeLocked(p.idle[:p.unused]...)
 	p.idle = slices.Delete(p.idle, 0, p.unused)
 	p.unused = len(p.idle)
-	if p.trimming = p.open > 0; p.trimming {
+	p.trimming = p.open > 0
+	if p.trimming {
 		time.AfterFunc(idleStreamLife, p.trim)
 	}
 }
@@ -148,7 +150,8 @@ func (p *streamPool) call(ctx context.Context, s *pooledStream, m Method, req *M
 	_ = s.conn.SetDeadline(giveUp) // if it is closed, send fails
 	stop := context.AfterFunc(ctx, s.interrupt)
 	unanswered := false
-	if err = s.send(streamHeader{method: m, timeout: timeout}, req); err == nil {
+	err = s.send(streamHeader{method: m, timeout: timeout}, req)
+	if err == nil {
 		err = s.await()
 		unanswered = errors.Is(err, os.ErrDeadlineExceeded)
 	}

@@ -104,7 +104,8 @@ func (f *Filler) scan(ctx context.Context, checks map[placement.PGID][]*slotChec
 			if f.holds(ctx, c, blob) {
 				continue
 			}
-			if c.lacking++; c.lacking == 1 {
+			c.lacking++
+			if c.lacking == 1 {
 				c.first = fmt.Sprintf("%s in %s", what, f.cfg.Root.View().Describe(ns))
 			}
 		}

@@ -21,7 +21,8 @@ type Certificate struct {
 // Certificates returns those of the nodes that answered.
 func (f *Facts) Certificates() (all []Certificate) {
 	for _, n := range f.Nodes {
-		expiry, start := f.ReportOf(n.Id).GetCertificateExpiry(), f.ReportOf(n.Id).GetCertificateStart()
+		expiry := f.ReportOf(n.Id).GetCertificateExpiry()
+		start := f.ReportOf(n.Id).GetCertificateStart()
 		for _, name := range sortedKeys(expiry) {
 			all = append(all, Certificate{n.Name, name, time.Unix(expiry[name], 0).UTC(), time.Unix(start[name], 0).UTC()})
 		}
@@ -39,21 +40,29 @@ func findCertificates(v *view) (out []Condition) {
 			continue
 		}
 		c := Condition{Name: "certificate-expiring", Severity: Warning, Later: true, Affected: []string{cert.Node}}
-		whose, verb := fmt.Sprintf("the %s certificate of %s", cert.Name, cert.Node), "expires"
+		whose := fmt.Sprintf("the %s certificate of %s", cert.Name, cert.Node)
+		verb := "expires"
 		switch cert.Name {
 		case "ca":
-			seenCA, whose, c.Next = true, "the certificate of the cluster's CA", "run `cairn ca rotate`"
+			seenCA = true
+			whose = "the certificate of the cluster's CA"
+			c.Next = "run `cairn ca rotate`"
 		case "node":
 			c.Next = "the node should have renewed it; its log says why it did not"
 		default:
 			c.Next = fmt.Sprintf("replace the files of %s_tls on that node, and run `systemctl reload cairn`", cert.Name)
 		}
 		if cert.Expires.Before(v.Now) {
-			c.Name, c.Severity, c.Later, verb = "certificate-expired", Critical, false, "expired"
+			c.Name = "certificate-expired"
+			c.Severity = Critical
+			c.Later = false
+			verb = "expired"
 		}
 		c.What = fmt.Sprintf("%s %s at %s", whose, verb, cert.Expires.Format(time.RFC3339))
 		if early {
-			c.Name, c.Severity, c.Later = "certificate-not-yet-valid", Critical, false
+			c.Name = "certificate-not-yet-valid"
+			c.Severity = Critical
+			c.Later = false
 			c.What = fmt.Sprintf("%s is not valid before %s", whose, cert.Starts.Format(time.RFC3339))
 			c.Next = "check the clocks; if they are right, " + c.Next
 		}

@@ -63,7 +63,8 @@ func findMissingPaths(v *view) (out []Condition) {
 
 // findSharedDevices reports disks that fail together although they are configured apart.
 func findSharedDevices(v *view) (out []Condition) {
-	drives, groups := v.sharedDrives(), map[uint64][]*pb.DiskRow{}
+	drives := v.sharedDrives()
+	groups := map[uint64][]*pb.DiskRow{}
 	for _, row := range v.Facts.Disks {
 		if d, ok := drives[placement.DiskID(row.Id)]; ok {
 			groups[d.id] = append(groups[d.id], row)

@@ -103,7 +103,8 @@ func (f *Facts) countDrivesOnce(p *Policy) {
 // drivesWithin returns how many drives may fail, the worst first, if so many shards may be lost.
 func drivesWithin(counts []int, shards int) (drives int) {
 	for _, n := range counts {
-		if shards -= n; shards < 0 {
+		shards -= n
+		if shards < 0 {
 			break
 		}
 		drives++

@@ -162,7 +162,8 @@ func findBackup(v *view) []Condition {
 	}
 	switch {
 	case last.GetError() != "":
-		c.Name, c.What = "backup-failed", "the scheduled metadata backup failed: "+last.Error
+		c.Name = "backup-failed"
+		c.What = "the scheduled metadata backup failed: " + last.Error
 		c.Next = "check backup.target and its credentials; the backup is retried automatically"
 	case c.Since == nil:
 		c.What = "no metadata backup is on record"

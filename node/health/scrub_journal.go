@@ -45,7 +45,8 @@ func findJournalDamage(all []Scrub, now time.Time) (out []Condition) {
 			continue
 		}
 		if len(j.Lost) > 0 {
-			lostOn, volumes = append(lostOn, s.Name()), append(volumes, j.Lost...)
+			lostOn = append(lostOn, s.Name())
+			volumes = append(volumes, j.Lost...)
 		}
 		c := Condition{
 			Severity: Warning, Since: j.FoundAt, Affected: []string{s.Name()},

@@ -90,7 +90,8 @@ func (f *Facts) metadataScrub(row *pb.GroupRow) MetadataScrub {
 			continue
 		}
 		// The leader's copy, or a later one, says which replicas have confirmed a quarantine.
-		if reports = append(reports, r); newest == nil || cmp.Or(cmp.Compare(r.Index, newest.Index), cmp.Compare(quarantines(r), quarantines(newest))) > 0 {
+		reports = append(reports, r)
+		if newest == nil || cmp.Or(cmp.Compare(r.Index, newest.Index), cmp.Compare(quarantines(r), quarantines(newest))) > 0 {
 			newest = r
 		}
 		if started := timeOfMs(f.ReportOf(m.Node).StartedMs); s.owed == nil || started != nil && started.Before(*s.owed) {
@@ -103,10 +104,12 @@ func (f *Facts) metadataScrub(row *pb.GroupRow) MetadataScrub {
 	if newest == nil {
 		return s
 	}
-	s.Interval, s.Index = Seconds(newest.IntervalMs)/1000, newest.Index
+	s.Interval = Seconds(newest.IntervalMs) / 1000
+	s.Index = newest.Index
 	s.Compared, s.Completed = timeOfMs(newest.ComparedMs), timeOfMs(newest.CompletedMs)
 	s.owed = cmp.Or(s.Completed, s.owed)
-	s.State, s.Waits = ScrubIdle, "the first comparison is due soon"
+	s.State = ScrubIdle
+	s.Waits = "the first comparison is due soon"
 	if slices.ContainsFunc(newest.Replicas, func(c *pb.ComparedReplica) bool { return raftgroup.Finding(c.Finding) != raftgroup.Equal }) {
 		s.Waits = "repeats within an hour, once all replicas respond"
 	} else if s.Compared != nil {
@@ -157,7 +160,9 @@ func (f *Facts) replicaScrub(node uint32, own, newest *pb.MetaScrubReport) Repli
 		Replaced: own.GetReplaced(), ReplacedAt: timeOfMs(own.GetReplacedMs()), ReplacedWhy: own.GetReplacedWhy(),
 	}
 	if own.GetQuarantine() != "" {
-		r.State, r.Why, r.Waits = ReplicaReplacing, own.Quarantine, own.RepairError
+		r.State = ReplicaReplacing
+		r.Why = own.Quarantine
+		r.Waits = own.RepairError
 		return r
 	}
 	for _, c := range newest.GetReplicas() {
@@ -177,7 +182,8 @@ func (f *Facts) replicaScrub(node uint32, own, newest *pb.MetaScrubReport) Repli
 		case raftgroup.Quarantined:
 			switch {
 			case own == nil:
-				r.State, r.Waits = ReplicaReplacing, "its node does not report"
+				r.State = ReplicaReplacing
+				r.Waits = "its node does not report"
 			case own.Index < newest.Index: // its report is older than the verdict
 				r.State = ReplicaReplacing
 			default:
@@ -203,7 +209,9 @@ func findReplicaDamage(v *view) (out []Condition) {
 				disputed = append(disputed, r.Node)
 				continue
 			case r.State == ReplicaReplacing:
-				c.Severity, c.Since, c.What = Warning, nil, what+"is being replaced: "+r.Why
+				c.Severity = Warning
+				c.Since = nil
+				c.What = what + "is being replaced: " + r.Why
 				c.Next = "it copies the metadata from a healthy replica automatically; check the disk that holds it"
 				if r.Waits != "" {
 					c.Next = "the repair failed and will be retried: " + r.Waits
@@ -215,7 +223,10 @@ func findReplicaDamage(v *view) (out []Condition) {
 					c.Next = "no replica can read all its metadata: copy out the data that is still readable, and see `cairn restore --help`"
 				}
 			case r.ReplacedAt != nil && v.Now.Sub(*r.ReplacedAt) < damageRemembered:
-				c.Name, c.Severity, c.Later, c.Since = "damage-found", Warning, true, r.ReplacedAt
+				c.Name = "damage-found"
+				c.Severity = Warning
+				c.Later = true
+				c.Since = r.ReplacedAt
 				c.What = what + "was replaced: " + r.ReplacedWhy
 				c.Next = "no action is needed if this happens once; if it recurs, check the node's memory and its metadata disk"
 			default:

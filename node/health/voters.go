@@ -56,7 +56,8 @@ func (f *Facts) group(row *pb.GroupRow, loss Loss) Group {
 		r := f.replicaStatus(node, row.Id, leader)
 		r.node = node
 		if !slices.Contains(g.voters, node) && r.fitness >= votes {
-			r.State, r.Why = "learner", "it votes once it has caught up"
+			r.State = "learner"
+			r.Why = "it votes once it has caught up"
 		}
 		if !slices.Contains(g.voters, node) || slices.Contains(loss.Nodes, node) {
 			r.fitness = absent
@@ -69,12 +70,14 @@ func (f *Facts) group(row *pb.GroupRow, loss Loss) Group {
 
 // judge works out the quorum and the margins of a group from the fitness of its voters.
 func (f *Facts) judge(g *Group) {
-	majority, voting := placement.Majority(len(g.voters)), len(g.atLeast(votes))
+	majority := placement.Majority(len(g.voters))
+	voting := len(g.atLeast(votes))
 	forReads := majority
 	if half := len(g.voters) / 2; ServesReads(half, len(g.voters)) && len(g.atLeast(stuck)) == voting {
 		forReads = half
 	}
-	g.Quorum, g.Readable = voting >= majority, voting >= forReads
+	g.Quorum = voting >= majority
+	g.Readable = voting >= forReads
 	g.writes = f.VoterMargin(g.atLeast(takesWrite), majority)
 	g.reads = f.VoterMargin(g.atLeast(holdsData), forReads)
 	g.Margin = quorumWords(g.shown())
@@ -144,7 +147,9 @@ func (f *Facts) replicaStatus(node, group uint32, leader *pb.ReplicaReport) Repl
 	}
 	switch {
 	case f.stall(node, metadataDisk) != nil:
-		r.State, r.Why, r.fitness = "hung", "its disk completes no writes", stuck
+		r.State = "hung"
+		r.Why = "its disk completes no writes"
+		r.fitness = stuck
 	case !f.answers(placement.NodeID(node)):
 		r.State = "silent"
 		if f.Reports[placement.NodeID(node)].blocked() {
@@ -153,11 +158,15 @@ func (f *Facts) replicaStatus(node, group uint32, leader *pb.ReplicaReport) Repl
 	case rep == nil:
 		r.State, r.Why = "missing", "the node has not opened it yet"
 	case rep.Halted != "":
-		r.State, r.Why, r.fitness = "halted", rep.Halted, stuck
+		r.State = "halted"
+		r.Why = rep.Halted
+		r.fitness = stuck
 	case rep.Muted:
-		r.State, r.Why = "muted", "lost part of its log and is non-voting until it has caught up"
+		r.State = "muted"
+		r.Why = "lost part of its log and is non-voting until it has caught up"
 	case rep.Unlisted:
-		r.State, r.Why = "learner", "it votes once it has caught up"
+		r.State = "learner"
+		r.Why = "it votes once it has caught up"
 	case rep == leader:
 		r.State = "leader"
 		r.fitness, r.Why = f.fitnessOf(node, rep, leader)

@@ -90,7 +90,8 @@ func (s *batcher) join(ctx context.Context, key batchKey, company int, request [
 func (s *batcher) leave(key batchKey, b *batch) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if b.waiting--; b.waiting == 0 {
+	b.waiting--
+	if b.waiting == 0 {
 		s.closeLocked(key, b)
 		b.cancel()
 	}
@@ -143,12 +144,15 @@ func (s *Server) doBatch(ctx context.Context, _ fabric.Peer, in *pb.MetaDoBatch)
 		case group != nil && g != group:
 			return nil, moved("", "a batch is for two groups, or its group was reopened")
 		default:
-			group, cmds, proposed = g, append(cmds, cmd), append(proposed, result)
+			group = g
+			cmds = append(cmds, cmd)
+			proposed = append(proposed, result)
 		}
 	}
 	if group != nil {
 		group.ProposeAll(ctx, cmds, func(i int, reply []byte, err error) {
-			if proposed[i].Reply = reply; err != nil {
+			proposed[i].Reply = reply
+			if err != nil {
 				proposed[i].Error = store.AppendError(nil, err)
 			}
 		})

@@ -54,7 +54,8 @@ func statuses(rd *reader, m store.Machine, q *pb.MetaBlobStatuses, at store.Time
 	var reply pb.MetaBlobStatusesReply
 	for _, k := range q.Keys {
 		of := &pb.KeyStatuses{}
-		if reply.Keys = append(reply.Keys, of); !rd.rng.contains(k.Key) {
+		reply.Keys = append(reply.Keys, of)
+		if !rd.rng.contains(k.Key) {
 			continue
 		}
 		blobs, err := blobIDs(k.Blobs)
@@ -77,22 +78,26 @@ func statuses(rd *reader, m store.Machine, q *pb.MetaBlobStatuses, at store.Time
 func keyStatuses(rd *reader, m store.Machine, key []byte, blobs []store.BlobID) (all []*pb.BlobStatus, err error) {
 	movable := make([]store.Movable, len(blobs))
 	if r, ok := m.(store.Repacker); ok {
-		if movable, err = r.Movable(rd, key, blobs); err != nil {
+		movable, err = r.Movable(rd, key, blobs)
+		if err != nil {
 			return nil, err
 		}
 	}
 	var named []bool
 	for i, b := range movable {
 		f := &pb.BlobStatus{State: pb.BlobStatus_MOVABLE, Class: uint32(b.Class), Len: b.Len, Crc: b.CRC}
-		if all = append(all, f); b.Len > 0 {
+		all = append(all, f)
+		if b.Len > 0 {
 			continue
 		}
 		if named == nil {
-			if named, err = m.References(rd, key, blobs); err != nil {
+			named, err = m.References(rd, key, blobs)
+			if err != nil {
 				return nil, err
 			}
 		}
-		if f.State = pb.BlobStatus_PENDING; named[i] {
+		f.State = pb.BlobStatus_PENDING
+		if named[i] {
 			f.State = pb.BlobStatus_PINNED
 		}
 	}

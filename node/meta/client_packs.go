@@ -83,7 +83,8 @@ func statusQuery(blobs []store.Owned, known []*pb.BlobStatus, first int) (q *pb.
 		k, ok := keys[string(b.Key)]
 		if !ok {
 			k, keys[string(b.Key)] = len(places), len(places)
-			q.Keys, places = append(q.Keys, &pb.KeyBlobs{Key: b.Key}), append(places, nil)
+			q.Keys = append(q.Keys, &pb.KeyBlobs{Key: b.Key})
+			places = append(places, nil)
 		}
 		q.Keys[k].Blobs, places[k] = append(q.Keys[k].Blobs, b.Blob[:]...), append(places[k], i)
 	}

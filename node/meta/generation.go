@@ -35,7 +35,8 @@ func (f *fsm) beginGeneration(tx *raftgroup.Txn, at store.Time, e store.Era) err
 	if current, err := readEra(tx); err != nil || current >= e {
 		return err
 	}
-	all, pins := maps.Collect(f.mirror.all), map[store.NS][]pin{}
+	all := maps.Collect(f.mirror.all)
+	pins := map[store.NS][]pin{}
 	for _, ns := range slices.Sorted(maps.Keys(all)) {
 		for _, r := range all[ns].ranges {
 			if r.state == receiving { // see renumberReceived

@@ -109,7 +109,8 @@ func mergeCarried(tx *raftgroup.Txn, row *pb.Row, rewound *rewoundFence) error {
 	case colRewound:
 		var theirs rewoundFence
 		err := rewoundFormats.Decode(row.Value, theirs.wire, store.KindInvalid, "age fence row")
-		rewound.closed, rewound.reopened = max(rewound.closed, theirs.closed), max(rewound.reopened, theirs.reopened)
+		rewound.closed = max(rewound.closed, theirs.closed)
+		rewound.reopened = max(rewound.reopened, theirs.reopened)
 		return err
 	}
 	tx.Put(row.Key, row.Value)

@@ -64,10 +64,12 @@ func (m *meter) wrote(r *rangeRow, key []byte, n int) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.changed += int64(max(n, leastChange))
-	if u.writes++; u.writes%u.stride != 0 {
+	u.writes++
+	if u.writes%u.stride != 0 {
 		return
 	}
-	if u.keys = append(u.keys, bytes.Clone(key)); len(u.keys) == 2*sampledKeys {
+	u.keys = append(u.keys, bytes.Clone(key))
+	if len(u.keys) == 2*sampledKeys {
 		for i := range sampledKeys {
 			u.keys[i] = u.keys[2*i+1]
 		}
@@ -83,18 +85,24 @@ func (u *usage) endInterval(quietWrites float64) {
 	const shortest = 100 * time.Millisecond // a shorter one would exaggerate a burst
 	rate := float64(u.writes) / max(time.Since(u.since), shortest).Seconds()
 	u.rates = append(u.rates[max(len(u.rates)+1-Intervals, 0):], rate)
-	if u.calm++; rate >= quietWrites {
+	u.calm++
+	if rate >= quietWrites {
 		u.calm = 0
 	}
 	slices.SortFunc(u.keys, bytes.Compare)
 	below, _ := slices.BinarySearchFunc(u.keys, u.median, bytes.Compare)
-	if u.byLoad = nil; 5*below > len(u.keys) && 5*below < 4*len(u.keys) {
+	u.byLoad = nil
+	if 5*below > len(u.keys) && 5*below < 4*len(u.keys) {
 		u.byLoad = u.median
 	}
-	if u.median = nil; len(u.keys) >= sampledKeys/4 {
+	u.median = nil
+	if len(u.keys) >= sampledKeys/4 {
 		u.median = u.keys[len(u.keys)/2]
 	}
-	u.since, u.writes, u.keys, u.stride = time.Now(), 0, nil, 1
+	u.since = time.Now()
+	u.writes = 0
+	u.keys = nil
+	u.stride = 1
 }
 
 // stale reports whether the size should be measured.
@@ -107,7 +115,10 @@ func (u *usage) stale() bool {
 func (u *usage) setSize(bytes int64, median []byte) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.measured, u.bytes, u.bySize, u.changed = true, bytes, median, 0
+	u.measured = true
+	u.bytes = bytes
+	u.bySize = median
+	u.changed = 0
 }
 
 func (u *usage) report(r *rangeRow) (load *pb.RangeLoad, measured bool) {

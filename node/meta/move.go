@@ -47,7 +47,8 @@ func (s *RangeReconciler) move(ctx context.Context, g *replica, row *pb.RangeRow
 	err = errors.Join(err, s.client.Reshape(ctx, ns, order[0]))
 	frozenFor := time.Since(frozenAt)
 	s.killpoint.At("move/served")
-	if err = errors.Join(err, s.client.Reshape(ctx, ns, order[1])); err == nil {
+	err = errors.Join(err, s.client.Reshape(ctx, ns, order[1]))
+	if err == nil {
 		s.log.Info("a range has moved", "namespace", ns.ID(), "from", row.Group, "to", row.To, "took", time.Since(began), "frozen", frozenFor)
 	}
 	return err

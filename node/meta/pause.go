@@ -55,7 +55,8 @@ func (f *fsm) endPause(tx *raftgroup.Txn) {
 
 func (f *fsm) setPause(tx *raftgroup.Txn, at store.Time, c *pb.MetaPause) error {
 	if !c.End {
-		p, row := &pause{c.Id, at}, wire.NewWriter(pauseFormats.Newest)
+		p := &pause{c.Id, at}
+		row := wire.NewWriter(pauseFormats.Newest)
 		p.wire(row)
 		tx.Put([]byte{colPause}, row.B)
 		f.pause.Store(p)

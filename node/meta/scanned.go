@@ -17,7 +17,8 @@ type Scan struct {
 
 // BeginGroup is called before the first row of each group.
 func (s *Scan) BeginGroup() {
-	if s.group = map[store.NS]*mirrored{}; s.complete == nil {
+	s.group = map[store.NS]*mirrored{}
+	if s.complete == nil {
 		s.complete = map[store.NS][]*rangeRow{}
 	}
 }
@@ -61,7 +62,8 @@ func (s *Scan) Covers(want *pb.RangeRow) bool {
 		if i < 0 {
 			return !want.Moved // then its only group has never used it
 		}
-		if at = ranges[i].end; at == nil || len(want.End) > 0 && bytes.Compare(at, want.End) >= 0 {
+		at = ranges[i].end
+		if at == nil || len(want.End) > 0 && bytes.Compare(at, want.End) >= 0 {
 			return true
 		}
 	}

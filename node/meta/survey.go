@@ -51,7 +51,8 @@ func (s *Server) surveyGroup(g *replica, q *pb.MetaSurvey) (*pb.GroupLoad, error
 		}
 	}
 	g.meter.term = term
-	load, began := &pb.GroupLoad{Group: uint32(g.ID()), Measured: true, Bytes: g.meter.dormant.bytes}, time.Now()
+	load := &pb.GroupLoad{Group: uint32(g.ID()), Measured: true, Bytes: g.meter.dormant.bytes}
+	began := time.Now()
 	for ns, has := range namespaces {
 		if q.Ns != 0 && store.NS(q.Ns) != ns || len(s.view.Ranges(ns)) == 0 {
 			continue
@@ -72,7 +73,9 @@ func (s *Server) surveyGroup(g *replica, q *pb.MetaSurvey) (*pb.GroupLoad, error
 				u.endInterval(q.QuietWrites)
 			}
 			x, measured := u.report(r)
-			load.Bytes, load.Writes, load.Measured = load.Bytes+x.Bytes, load.Writes+x.Writes, load.Measured && measured
+			load.Bytes += x.Bytes
+			load.Writes += x.Writes
+			load.Measured = load.Measured && measured
 			if measured || !q.Listing {
 				load.Ranges = append(load.Ranges, x)
 			}
@@ -107,8 +110,11 @@ func (g *replica) alignSplitKeys(x *pb.RangeLoad) error {
 	for _, key := range []*[]byte{&x.BySize, &x.ByLoad} {
 		if rd.rng == nil {
 			*key = nil
-		} else if *key, err = co.SplitKey(rd, *key); err != nil {
-			return err
+		} else {
+			*key, err = co.SplitKey(rd, *key)
+			if err != nil {
+				return err
+			}
 		}
 	}
 	return nil

@@ -127,7 +127,8 @@ func tailOf(path string) (size int64, tail []byte) {
 		return 0, nil
 	}
 	defer f.Close()
-	if size, err = f.Seek(0, io.SeekEnd); err != nil {
+	size, err = f.Seek(0, io.SeekEnd)
+	if err != nil {
 		return 0, nil
 	}
 	tail = make([]byte, min(size, tableTail))

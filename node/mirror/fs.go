@@ -138,7 +138,8 @@ func (m *FS) ReuseForWrite(old, name string, c vfs.DiskWriteCategory) (vfs.File,
 func (m *FS) openFile(name string, open func() (vfs.File, error), prepare func(*generation) error) (vfs.File, error) {
 	f := &file{m: m, name: m.relative(name)}
 	err := m.mirrored(func() (err error) {
-		if f.File, err = open(); err == nil {
+		f.File, err = open()
+		if err == nil {
 			m.mu.Lock()
 			defer m.mu.Unlock()
 			m.open[f] = true
@@ -236,7 +237,8 @@ type file struct {
 
 // Write implements vfs.File.
 func (f *file) Write(p []byte) (n int, err error) {
-	if n, err = f.WriteAt(p, f.offset); err != nil {
+	n, err = f.WriteAt(p, f.offset)
+	if err != nil {
 		return 0, err // the mirror has none of it, so a retry must write all again
 	}
 	f.offset += int64(n)

@@ -129,13 +129,15 @@ func (g *generation) open(path string) (err error) {
 	if err := errors.Join(ignoreExisting(os.Mkdir(filepath.Dir(path), 0o700)), os.Mkdir(path, 0o700)); err != nil {
 		return err
 	}
-	if g.lock, err = os.Open(LockPath(g.disk.Path)); err != nil {
+	g.lock, err = os.Open(LockPath(g.disk.Path))
+	if err != nil {
 		return err
 	}
 	if err := unix.Flock(int(g.lock.Fd()), unix.LOCK_SH); err != nil {
 		return err
 	}
-	if g.root, err = os.OpenRoot(path); err != nil {
+	g.root, err = os.OpenRoot(path)
+	if err != nil {
 		return err
 	}
 	g.dir, err = g.root.Open(".")

@@ -42,7 +42,9 @@ func (p pointer) find(disks []Disk) (*Found, error) {
 		return reading{d, sealed, err}
 	})
 	for _, r := range readings {
-		d, sealed, err := r.disk, r.sealed, r.err
+		d := r.disk
+		sealed := r.sealed
+		err := r.err
 		if diskfs.Exhausted(err) {
 			return nil, err
 		}

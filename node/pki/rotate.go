@@ -25,7 +25,8 @@ func (ca *CA) Rotate(links []byte, now time.Time) (next *CA, nextLinks []byte, e
 		return nil, nil, err
 	}
 	// OpenSSL takes a certificate whose subject is its issuer for a root, so the names must differ.
-	if next, err = selfSign(key, template(caName+" "+rand.Text()[:8], now, caLife)); err != nil {
+	next, err = selfSign(key, template(caName+" "+rand.Text()[:8], now, caLife))
+	if err != nil {
 		return nil, nil, err
 	}
 	link := *next.cert
@@ -37,7 +38,8 @@ func (ca *CA) Rotate(links []byte, now time.Time) (next *CA, nextLinks []byte, e
 	nextLinks = append(encodeCert(der), encodeCert(ca.cert.Raw)...)
 	for range 2 * (maxLinks - 1) {
 		var block *pem.Block
-		if block, links = pem.Decode(links); block != nil {
+		block, links = pem.Decode(links)
+		if block != nil {
 			nextLinks = append(nextLinks, encodeCert(block.Bytes)...)
 		}
 	}
@@ -52,7 +54,8 @@ func (ca *CA) SignServer(hosts []string, links []byte, now time.Time, others ...
 		return nil, err
 	}
 	tmpl := template("cairn admin API", now, NodeLife, others...)
-	tmpl.KeyUsage, tmpl.ExtKeyUsage = x509.KeyUsageDigitalSignature, []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
+	tmpl.KeyUsage = x509.KeyUsageDigitalSignature
+	tmpl.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
 	for _, host := range hosts {
 		if ip := net.ParseIP(host); ip != nil {
 			tmpl.IPAddresses = append(tmpl.IPAddresses, ip)

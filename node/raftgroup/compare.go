@@ -156,7 +156,8 @@ func judgeHashes(members []Member, hashes []hashReply) (c Comparison, decided bo
 		if !members[i].Voter || h.state == hashUnreadable || h.state == hashQuarantined {
 			continue
 		}
-		if voters++; h.state == hashDone {
+		voters++
+		if h.state == hashDone {
 			votes[h.sum]++
 		}
 	}

@@ -64,7 +64,8 @@ func (g *Group) confirm(term uint64) error {
 			case a.status == beatStale:
 				return g.notLeader()
 			default:
-				if g.reads.confirmed = append(g.reads.confirmed, a.from); len(g.reads.confirmed) == need {
+				g.reads.confirmed = append(g.reads.confirmed, a.from)
+				if len(g.reads.confirmed) == need {
 					return nil
 				}
 			}

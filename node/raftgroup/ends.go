@@ -16,7 +16,8 @@ func (e columnEnds) after(rows groupRows, key []byte) (bool, error) {
 	end, known := e[key[0]]
 	if !known {
 		var err error
-		if end, err = rows.lastKey(key[0]); err != nil {
+		end, err = rows.lastKey(key[0])
+		if err != nil {
 			return false, err
 		}
 		e[key[0]] = end

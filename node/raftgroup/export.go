@@ -86,7 +86,9 @@ func (e *export) run(ctx context.Context, head exportReply, rows io.ReadCloser) 
 		p := exportedPage{exportReply: head, data: make([]byte, pageBytes)}
 		n, err := io.ReadFull(rows, p.data)
 		// The stream wraps its own errors, which may be about a table that ends early.
-		if p.data, p.last = p.data[:n], err == io.EOF || err == io.ErrUnexpectedEOF; !p.last {
+		p.data = p.data[:n]
+		p.last = err == io.EOF || err == io.ErrUnexpectedEOF
+		if !p.last {
 			p.err = err
 		}
 		select {

@@ -75,7 +75,8 @@ func (g *Group) ApplyLog(ctx context.Context, expected Standing) error {
 		Term: own.Term, PrevLogEntry: own.LastIndex, PrevLogTerm: own.LastTerm, LeaderCommitIndex: own.LastIndex,
 	})
 	for err == nil && g.fsm.pos.Load().index < last {
-		if err = g.usable(); err == nil {
+		err = g.usable()
+		if err == nil {
 			err = retry.Sleep(ctx, 5*time.Millisecond)
 		}
 	}

@@ -25,7 +25,8 @@ func TestGuardWaitsOutAShortage(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			calls := 0
 			g, cause := guardWith(func(errorfs.Op) error {
-				if calls++; calls%3 != 0 {
+				calls++
+				if calls%3 != 0 {
 					return errno
 				}
 				return nil

@@ -51,7 +51,8 @@ type pacer struct {
 // Write implements io.Writer.
 func (p *pacer) Write(b []byte) (int, error) {
 	p.c.read.Add(uint64(len(b)))
-	if p.owed += len(b); p.owed >= hashRate/8 {
+	p.owed += len(b)
+	if p.owed >= hashRate/8 {
 		if !p.c.fullSpeed.Load() {
 			retry.Sleep(p.ctx, time.Duration(p.owed)*time.Second/hashRate)
 		}

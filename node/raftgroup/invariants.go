@@ -73,7 +73,8 @@ func createdHere(l *raft.Log) bool { return !l.AppendedAt.IsZero() }
 func (g *Group) checkEntries(logs []*raft.Log) error {
 	first, last := logs[0], logs[len(logs)-1]
 	end, _ := g.logs.end()
-	if end = max(end, g.fsm.pos.Load().index); first.Index > end+1 {
+	end = max(end, g.fsm.pos.Load().index)
+	if first.Index > end+1 {
 		return g.violated("entry %d would follow entry %d", first.Index, end)
 	}
 	for i, l := range logs[1:] {

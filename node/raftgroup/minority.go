@@ -122,7 +122,8 @@ func (g *Group) checkOutage() *[]raft.ServerID {
 // leader of a later term needs the vote of a member that has the entry. A leader of T+1 either
 // needed such a vote or sent the entry itself.
 func certain(best Standing, others map[raft.ServerID]Standing) uint64 {
-	commit, whole := best.Commit, best.StoredIn <= best.LastTerm+1
+	commit := best.Commit
+	whole := best.StoredIn <= best.LastTerm+1
 	for _, s := range others {
 		commit = max(commit, s.Commit)
 		whole = whole && s.Compare(best) == 0 && s.StoredIn <= best.LastTerm+1

@@ -40,7 +40,8 @@ func (h *Host) replaceQuarantined() {
 			backoff.Reset()
 		case <-again:
 		}
-		if again = nil; !h.tryReplacements() {
+		again = nil
+		if !h.tryReplacements() {
 			again = time.After(backoff.Next())
 		}
 	}
@@ -119,7 +120,8 @@ func (g *Group) fetchRows() (in *installer, err error) {
 
 	in = newInstaller(g.fsm.snaps, 0, 0, groupConfig{})
 	in.first = firstReplacementTable
-	if err = g.download(from, in); err == nil {
+	err = g.download(from, in)
+	if err == nil {
 		err = g.awaitSwap(in.pos)
 	}
 	if err != nil {
@@ -138,7 +140,8 @@ func (g *Group) download(from Member, in *installer) error {
 		err := g.callMember(g.ctx, pageTimeout, from, rpc.RaftExport, &q, &r, func(part []byte) (err error) {
 			if q.first {
 				in.pos.index, in.pos.term = r.index, r.term
-				if in.conf, err = decodeConfig([]byte(r.config)); err != nil {
+				in.conf, err = decodeConfig([]byte(r.config))
+				if err != nil {
 					return err
 				}
 			}

@@ -43,7 +43,8 @@ func isRewind(entry []byte) bool { return len(entry) > 0 && entry[0] == rewindFo
 
 // applyRewind applies a rewind entry. One that another has overtaken does nothing.
 func (f *fsm) applyRewind(b *pebble.Batch, tx *Txn, pos *position, entry []byte) error {
-	r, formats := Rewind{From: pos.time}, wire.Formats{Newest: rewindFormat}
+	r := Rewind{From: pos.time}
+	formats := wire.Formats{Newest: rewindFormat}
 	if err := formats.Decode(entry, r.wire, store.KindCorrupt, "rewind entry"); err != nil || r.From-r.To <= maxAhead {
 		return err
 	}

@@ -71,7 +71,8 @@ func (g *Group) loadScrub() error {
 	g.h.scrub.swapping.Lock()
 	defer g.h.scrub.swapping.Unlock()
 	s := &g.scrub
-	s.exports, s.since = map[raft.ServerID]*export{}, time.Now()
+	s.exports = map[raft.ServerID]*export{}
+	s.since = time.Now()
 	b, err := g.stab.Get([]byte(keyScrub))
 	if err == nil && len(b) > 0 {
 		err = decodeCoded(b, &s.record)
@@ -109,10 +110,12 @@ func (g *Group) updateScrub(change func(*scrubRecord)) error {
 // caller of [Group.Compare] learns of it from [Host.ComparisonRequests]. A request that
 // is made at every replica survives a change of leader.
 func (g *Group) RequestComparison(fullSpeed bool) {
-	s, committed := &g.scrub, max(g.raft.CommitIndex(), g.fsm.pos.Load().index)
+	s := &g.scrub
+	committed := max(g.raft.CommitIndex(), g.fsm.pos.Load().index)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.wanted, s.wantedAt = max(committed, s.record.last.Index)+1, time.Now()
+	s.wanted = max(committed, s.record.last.Index) + 1
+	s.wantedAt = time.Now()
 	if fullSpeed {
 		s.fullSpeed.Store(true)
 	}

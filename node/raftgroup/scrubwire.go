@@ -157,7 +157,8 @@ func (g *Group) callMember(ctx context.Context, timeout time.Duration, to Member
 
 // startScrub registers the calls that compare and replace replicas, and starts the goroutine that replaces rows.
 func (h *Host) startScrub() {
-	h.scrub.requested, h.scrub.quarantined = make(chan struct{}, 1), make(chan struct{}, 1)
+	h.scrub.requested = make(chan struct{}, 1)
+	h.scrub.quarantined = make(chan struct{}, 1)
 	h.tasks.run(h.replaceQuarantined)
 	handleCoded(h, rpc.RaftHash, func(ctx context.Context, g *Group, _ raft.ServerID, q *hashRequest) (coded, []byte, error) {
 		r := g.hashAt(ctx, *q)

@@ -136,7 +136,8 @@ func (t *transport) serveTail(_ context.Context, _ raft.ServerID, d *decoder, _ 
 		return nil, err
 	}
 	req := &raft.AppendEntriesRequest{Term: before.LastTerm, PrevLogEntry: prev}
-	if req.PrevLogTerm, err = t.g.termAt(prev); err == nil {
+	req.PrevLogTerm, err = t.g.termAt(prev)
+	if err == nil {
 		req.Entries, err = t.g.entries(prev, min(before.LastIndex, prev+maxEntries))
 	}
 	if after, afterErr := t.g.Standing(); err != nil || afterErr != nil || after.Compare(before) != 0 {
@@ -194,7 +195,8 @@ func (g *Group) copyAfter(ctx context.Context, from raft.ServerID, prev, last ui
 		if err != nil {
 			return err
 		}
-		if prev += uint64(len(c.req.Entries)); prev >= last || len(c.req.Entries) == 0 {
+		prev += uint64(len(c.req.Entries))
+		if prev >= last || len(c.req.Entries) == 0 {
 			return nil
 		}
 	}

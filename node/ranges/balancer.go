@@ -91,7 +91,8 @@ func (b *Balancer) groups(replies map[uint32]*pb.MetaSurveyReply) (groups []*ran
 
 func (b *Balancer) noteMoves() {
 	for g := range b.resting {
-		if b.resting[g]--; b.resting[g] == 0 {
+		b.resting[g]--
+		if b.resting[g] == 0 {
 			delete(b.resting, g)
 		}
 	}

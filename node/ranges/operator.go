@@ -23,7 +23,8 @@ func (c Cluster) List(ctx context.Context, namespaces ...store.NS) (all []Range)
 		ns         uint64
 		start, end string
 	}
-	q, loads := &pb.MetaSurvey{Listing: true}, map[place]*pb.RangeLoad{}
+	q := &pb.MetaSurvey{Listing: true}
+	loads := map[place]*pb.RangeLoad{}
 	if len(namespaces) == 1 {
 		q.Ns = uint64(namespaces[0])
 	}

@@ -47,7 +47,8 @@ func (c Cluster) layouts(ctx context.Context, ns store.NS) (all map[uint32][]*pb
 		if g.Id == uint32(root.Group) {
 			continue
 		}
-		if all[g.Id], err = c.Rows.Layouts(ctx, g.Id, ns); err != nil {
+		all[g.Id], err = c.Rows.Layouts(ctx, g.Id, ns)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -74,14 +75,16 @@ func (c Cluster) repair(ctx context.Context, ns store.NS) error {
 	}
 	for i := 0; agree && i < len(groups); i++ {
 		err := c.Rows.Reshape(ctx, ns, groups[i])
-		if agree = err == nil; !agree && !store.Is(err, store.KindConflict) {
+		agree = err == nil
+		if !agree && !store.Is(err, store.KindConflict) {
 			return err
 		}
 	}
 	if agree {
 		return nil
 	}
-	if d.Ranges, err = rebuild(d, layouts); err == nil {
+	d.Ranges, err = rebuild(d, layouts)
+	if err == nil {
 		err = c.Root.ReplaceRanges(ctx, d)
 	}
 	for i := 0; err == nil && i < len(groups); i++ {
@@ -118,7 +121,8 @@ func rebuild(d *pb.RangeDirectory, layouts map[uint32][]*pb.MetaLayout) (ranges 
 			gen = max(gen, l.Version)
 			for _, s := range l.Spans {
 				if s.State != pb.MetaSpan_RECEIVING {
-					claims, starts = append(claims, &claim{s, g, l.Version}), append(starts, s.Start, s.End)
+					claims = append(claims, &claim{s, g, l.Version})
+					starts = append(starts, s.Start, s.End)
 				}
 			}
 		}
@@ -140,7 +144,8 @@ func rebuild(d *pb.RangeDirectory, layouts map[uint32][]*pb.MetaLayout) (ranges 
 			if last != nil {
 				ranges[len(ranges)-1].End = start
 			}
-			last, ranges = best, append(ranges, &pb.RangeRow{Ns: d.Ns, Start: start, Group: best.group, Gen: gen + 1, Moved: true})
+			last = best
+			ranges = append(ranges, &pb.RangeRow{Ns: d.Ns, Start: start, Group: best.group, Gen: gen + 1, Moved: true})
 		}
 	}
 	return ranges, nil

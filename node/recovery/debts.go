@@ -45,7 +45,8 @@ func (s Survivor) readable(ctx context.Context, debt meta.Debt, lost []uint32) b
 	if pg == nil {
 		return false
 	}
-	need, owed := int(s.Root.View().Policy(pg.Policy).K), map[int]placement.NodeID{}
+	need := int(s.Root.View().Policy(pg.Policy).K)
+	owed := map[int]placement.NodeID{}
 	for slot, holder := range pg.Holders {
 		switch node := s.Root.View().Disk(holder).GetNode(); {
 		case slices.Contains(lost, node):

@@ -98,7 +98,9 @@ func (rs replicas) decide(id uint32) Group {
 	}
 	g := Group{id: id, source: rs.mostAdvanced()}
 	best := rs[g.source]
-	g.Voters, g.Index, g.short = len(best.Voters), best.LastIndex, best.ShortBlobs
+	g.Voters = len(best.Voters)
+	g.Index = best.LastIndex
+	g.short = best.ShortBlobs
 	g.force = &pb.ForceRequest{Group: id, LastIndex: best.LastIndex, LastTerm: best.LastTerm}
 	for _, node := range slices.Sorted(maps.Keys(rs)) {
 		r := rs[node]
@@ -110,7 +112,8 @@ func (rs replicas) decide(id uint32) Group {
 			continue
 		}
 		// Raft grants a vote only to a known voter. The others are added again afterwards.
-		if g.Surviving++; rs.votes(r, g.source) {
+		g.Surviving++
+		if rs.votes(r, g.source) {
 			g.force.Voters = append(g.force.Voters, node)
 		}
 	}

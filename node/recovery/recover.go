@@ -156,7 +156,8 @@ func (r *run) plan(ctx context.Context) (*Plan, error) {
 			p.Losses = append(p.Losses, fmt.Sprintf("%d of the blobs of group %s were written while a node was down or slow, and keep too few shards", g.short, g.Name))
 		}
 	}
-	if r.gen, err = r.planGeneration(groups); err != nil {
+	r.gen, err = r.planGeneration(groups)
+	if err != nil {
 		return nil, err
 	}
 	p.Generation = r.gen.era
@@ -198,7 +199,8 @@ func (r *run) inspect(ctx context.Context) (groups []Group, err error) {
 
 // callAll sends the list of lost nodes to every survivor, and fails unless all respond.
 func callAll[R any](ctx context.Context, r *run, m *rpc.Method[*pb.LostNodes, R]) ([]R, error) {
-	reports, errs := make([]R, len(r.survivors)), make([]error, len(r.survivors))
+	reports := make([]R, len(r.survivors))
+	errs := make([]error, len(r.survivors))
 	request := &pb.LostNodes{Nodes: r.lost, Era: uint32(r.gen.era), MaxVersion: uint32(version.V4)}
 	var calls sync.WaitGroup
 	for i, node := range r.survivors {

@@ -71,7 +71,8 @@ func (s Survivor) inspect(ctx context.Context, _ fabric.Peer, lost *pb.LostNodes
 			Group: uint32(g.ID()), Incarnation: self.Incarnation[:], Changing: g.ChangingVoters(), Leads: g.IsLeader(),
 			Term: standing.Term, LastIndex: standing.LastIndex, LastTerm: standing.LastTerm,
 		}
-		if r.ShortBlobs, err = s.shortBlobs(probing, g, lost.Nodes); err != nil {
+		r.ShortBlobs, err = s.shortBlobs(probing, g, lost.Nodes)
+		if err != nil {
 			return nil, err
 		}
 		for _, m := range g.Members() {

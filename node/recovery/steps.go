@@ -81,7 +81,8 @@ func transient(err error) bool {
 
 // restoreGroup takes the next step for a group. It returns nil if that was the last.
 func (r *run) restoreGroup(ctx context.Context, g Group) (err error) {
-	if g.force.Command, err = r.command(ctx, g); err != nil {
+	g.force.Command, err = r.command(ctx, g)
+	if err != nil {
 		return err
 	}
 	if g.Action != Keep {

@@ -23,7 +23,8 @@ func (ch *change) recordBackup(r *pb.BackupRecord) error {
 	b := c.Backup
 	b.TakenMs, b.Error = max(b.TakenMs, r.TakenMs), r.Error
 	if r.IntervalMs != 0 {
-		b.IntervalMs, b.ScheduledMs = r.IntervalMs, max(b.ScheduledMs, r.TakenMs)
+		b.IntervalMs = r.IntervalMs
+		b.ScheduledMs = max(b.ScheduledMs, r.TakenMs)
 	}
 	ch.put(keyCluster, &c)
 	return nil

@@ -51,7 +51,10 @@ func (ch *change) rotateCA(r *pb.RotateCA) error {
 	if len(c.FormerCaCert) > 0 || c.CaGeneration != r.Generation {
 		return &store.Error{Op: "rotate the CA", Kind: store.KindConflict, Hint: "another rotation is in progress; see `cairn ca show`"}
 	}
-	c.FormerCaCert, c.CaCert, c.CaKeySealed, c.CaLinks = c.CaCert, r.Cert, r.KeySealed, r.Links
+	c.FormerCaCert = c.CaCert
+	c.CaCert = r.Cert
+	c.CaKeySealed = r.KeySealed
+	c.CaLinks = r.Links
 	c.CaGeneration++
 	ch.put(keyCluster, &c)
 	return nil

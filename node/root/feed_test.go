@@ -30,7 +30,8 @@ func TestFeedIsBoundedAndLosesNoChange(t *testing.T) {
 		apply := func(state map[string]*pb.Row, rows []*pb.Row) map[string]*pb.Row {
 			state = maps.Clone(state)
 			for _, r := range rows {
-				if state[string(r.Key)] = r; r.Deleted {
+				state[string(r.Key)] = r
+				if r.Deleted {
 					delete(state, string(r.Key))
 				}
 			}

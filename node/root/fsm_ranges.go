@@ -70,7 +70,8 @@ func (ch *change) changeRange(c *pb.ChangeRange) (proto.Message, error) {
 		return nil, errRangeChanged
 	}
 	r := all[i]
-	if r.Gen, err = ch.nextGen(directoryVersion(all)); err != nil {
+	r.Gen, err = ch.nextGen(directoryVersion(all))
+	if err != nil {
 		return nil, err
 	}
 	switch x := c.Change.(type) {
@@ -132,7 +133,9 @@ func (ch *change) merge(before []*pb.RangeRow, r *pb.RangeRow) (*pb.RangeRow, er
 	case left.Group != r.Group:
 		return nil, rejectChange(store.KindConflict, "move one to the group of the other first", "the ranges are in groups %d and %d", left.Group, r.Group)
 	}
-	left.End, left.Gen, left.Moved = r.End, r.Gen, left.Moved || r.Moved
+	left.End = r.End
+	left.Gen = r.Gen
+	left.Moved = left.Moved || r.Moved
 	ch.tx.Delete(keyRange(store.NS(r.Ns), r.Start))
 	return left, nil
 }

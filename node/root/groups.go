@@ -21,7 +21,8 @@ func newGroup(view *View, e *Electorate, id uint32) *pb.GroupRow {
 
 // electFirst puts a member of a new group at the index that calls the first election.
 func electFirst(g *pb.GroupRow, node uint32) {
-	i, first := slices.Index(MemberIDs(g), node), int(g.Id)%len(g.Members)
+	i := slices.Index(MemberIDs(g), node)
+	first := int(g.Id) % len(g.Members)
 	g.Members[i], g.Members[first] = g.Members[first], g.Members[i]
 }
 

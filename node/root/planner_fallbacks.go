@@ -12,7 +12,8 @@ import (
 // group are lost, only this tells that it was empty.
 func (p *Planner) recordFallbacks(ctx context.Context) error {
 	view := p.client.view
-	recorded, reported := view.Cluster().UsedFallbacks, p.server.beats.usedFallbacks()
+	recorded := view.Cluster().UsedFallbacks
+	reported := p.server.beats.usedFallbacks()
 	if len(recorded)+len(reported) == 0 {
 		return nil
 	}

@@ -177,7 +177,8 @@ func usableSource(topo *placement.Topology, pg *placement.PG, slot int, avoid fu
 func (p *Planner) aroundFullDisks(topo *placement.Topology, rows []placement.PG, moves []placement.Move) ([]placement.Move, error) {
 	var kept, blocked []placement.Move
 	var blockedAt []int // in kept
-	seen, dropped := map[placement.PGID]bool{}, map[placement.PGID]bool{}
+	seen := map[placement.PGID]bool{}
+	dropped := map[placement.PGID]bool{}
 	for _, m := range moves {
 		crowded := p.crowded(m.To)
 		if dropped[m.PG] || crowded && m.Why == placement.WhyBalance {

@@ -48,7 +48,8 @@ func TestDiskIsNotRetiredWhileAJournalMayNeedIt(t *testing.T) {
 				for range 2 {
 					c.p.done.Wait()
 					c.p.journals.next = time.Time{}
-					if state, _ = c.p.nextState(c.view.Disk(1), nil, c.p.autoOut(nil)); state == placement.DiskRetired {
+					state, _ = c.p.nextState(c.view.Disk(1), nil, c.p.autoOut(nil))
+					if state == placement.DiskRetired {
 						break
 					}
 				}

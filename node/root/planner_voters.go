@@ -25,7 +25,8 @@ func (p *Planner) setVoters(ctx context.Context) error {
 		if len(voters) == 0 {
 			continue // it has no leader
 		}
-		listed, next := MemberIDs(row), p.nextVoters(row, voters, e.Best(row, voters))
+		listed := MemberIDs(row)
+		next := p.nextVoters(row, voters, e.Best(row, voters))
 		if len(next) == 0 || len(next) == len(listed) && len(Without(next, listed)) == 0 {
 			continue
 		}
@@ -55,7 +56,8 @@ func (p *Planner) nextVoters(row *pb.GroupRow, voters, best []uint32) []uint32 {
 		return 2
 	}
 	first := slices.MinFunc(leaving, func(a, b uint32) int { return cmp.Compare(urgency(a), urgency(b)) })
-	next, joining := Without(voters, []uint32{first}), Without(best, voters)
+	next := Without(voters, []uint32{first})
+	joining := Without(best, voters)
 	// A successor from the same zone goes first, so that no step moves the majority by accident.
 	zone := func(node uint32) string { return p.client.view.Node(placement.NodeID(node)).GetZone() }
 	if i := slices.IndexFunc(joining, func(node uint32) bool { return zone(node) == zone(first) }); i > 0 {

@@ -69,7 +69,8 @@ func (s *Server) readRanges(ctx context.Context, _ fabric.Peer, d *pb.RangeDirec
 	}
 	d.Version = directoryVersion(all)
 	if len(all) == 0 {
-		if d.Deleted, err = provenDeleted(snap, store.NS(d.Ns)); err != nil {
+		d.Deleted, err = provenDeleted(snap, store.NS(d.Ns))
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -118,7 +119,9 @@ func (c *Client) changeRange(ctx context.Context, r *pb.RangeRow, change *pb.Cha
 	if err := c.Require(ctx, "change range", version.V3); err != nil {
 		return nil, err
 	}
-	change.Ns, change.Start, change.Gen = r.Ns, r.Start, r.Gen
+	change.Ns = r.Ns
+	change.Start = r.Start
+	change.Gen = r.Gen
 	var after pb.RangeRow
 	return &after, c.Propose(ctx, &pb.RootCommand{Cmd: &pb.RootCommand_ChangeRange{ChangeRange: change}}, &after)
 }

@@ -69,8 +69,11 @@ func (ch *change) markOut(nodes []uint32) (disks []uint32, err error) {
 		if err := decodeRow(v, d); err != nil || !slices.Contains(nodes, d.Node) {
 			return err
 		}
-		if disks = append(disks, d.Id); placement.AdminState(d.Admin) != placement.DiskRetired {
-			d.Admin, d.Reason, d.ChangedMs = uint32(placement.DiskOut), removedReason, int64(ch.at)
+		disks = append(disks, d.Id)
+		if placement.AdminState(d.Admin) != placement.DiskRetired {
+			d.Admin = uint32(placement.DiskOut)
+			d.Reason = removedReason
+			d.ChangedMs = int64(ch.at)
 			changed = append(changed, d)
 		}
 		return nil

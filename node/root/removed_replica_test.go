@@ -30,7 +30,8 @@ func (removedReplica) Call(ctx context.Context, to placement.NodeID, m fabric.Me
 		if err := proto.Unmarshal(req.Head, &watch); err != nil {
 			return nil, err
 		}
-		if reply = (&pb.WatchReply{Epoch: 5}); to == 1 || watch.Epoch == 5 {
+		reply = (&pb.WatchReply{Epoch: 5})
+		if to == 1 || watch.Epoch == 5 {
 			reply = &pb.WatchReply{Epoch: watch.Epoch}
 			if retry.Sleep(ctx, watchTime) != nil {
 				return nil, ctx.Err()

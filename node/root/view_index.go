@@ -34,11 +34,13 @@ func (v *View) setRangeLocked(r *pb.Row) error {
 		if err := decodeRow(r.Value, row); err != nil {
 			return err
 		}
-		if list = slices.Insert(list, i, row); row.Gen > 1 {
+		list = slices.Insert(list, i, row)
+		if row.Gen > 1 {
 			v.reshaped[ns] = struct{}{}
 		}
 	}
-	if v.ranges[ns] = list; len(list) == 0 {
+	v.ranges[ns] = list
+	if len(list) == 0 {
 		delete(v.ranges, ns)
 		delete(v.reshaped, ns)
 	}
@@ -66,7 +68,8 @@ func (v *View) setNameLocked(r *pb.Row) error {
 	err := setRow(v.names[kind], name, r, &pb.NameRow{})
 	is := ownerKind{v.names[kind][name].GetOwner(), kind}
 	if i, found := slices.BinarySearch(v.owned[was], name); found && was != is {
-		if v.owned[was] = slices.Delete(v.owned[was], i, i+1); len(v.owned[was]) == 0 {
+		v.owned[was] = slices.Delete(v.owned[was], i, i+1)
+		if len(v.owned[was]) == 0 {
 			delete(v.owned, was)
 		}
 	}
@@ -80,7 +83,8 @@ func (v *View) setNameLocked(r *pb.Row) error {
 func (v *View) namesOf(kind store.NameKind, owner, after string, limit int) []store.Name {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
-	names, page := v.owned[ownerKind{owner, kind}], []store.Name{}
+	names := v.owned[ownerKind{owner, kind}]
+	page := []store.Name{}
 	for i, _ := slices.BinarySearch(names, after+"\x00"); i < len(names) && len(page) < limit; i++ {
 		n := NameOf(v.names[kind][names[i]])
 		n.Attrs = bytes.Clone(n.Attrs)

@@ -68,7 +68,8 @@ func (j *journalScrub) run(ctx context.Context) {
 			}
 		}
 		left := j.repairAll(ctx)
-		if wait = time.Until(next); left {
+		wait = time.Until(next)
+		if left {
 			wait = min(wait, repairRetry)
 		}
 	}
@@ -78,7 +79,8 @@ func (j *journalScrub) run(ctx context.Context) {
 func (j *journalScrub) begin(due bool) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.running, j.requested = due || j.requested, false; j.running {
+	j.running, j.requested = due || j.requested, false
+	if j.running {
 		j.done = 0
 	}
 	return j.running
@@ -89,7 +91,10 @@ func (j *journalScrub) pass(ctx context.Context) (err error) {
 	defer func() {
 		j.mu.Lock()
 		defer j.mu.Unlock()
-		if j.running, j.fullSpeed, j.err = false, j.fullSpeed && j.requested, err; err == nil {
+		j.running = false
+		j.fullSpeed = j.fullSpeed && j.requested
+		j.err = err
+		if err == nil {
 			j.completed, j.total = time.Now(), j.done
 		}
 	}()
@@ -107,7 +112,8 @@ func (j *journalScrub) pass(ctx context.Context) (err error) {
 		j.done += n
 		paced := !j.fullSpeed
 		j.mu.Unlock()
-		if owed += n; owed >= journalRate/8 {
+		owed += n
+		if owed >= journalRate/8 {
 			if paced {
 				retry.Sleep(ctx, time.Duration(owed)*time.Second/journalRate)
 			}
@@ -145,7 +151,8 @@ func (j *journalScrub) repairAll(ctx context.Context) (left bool) {
 	for _, d := range open {
 		lost, err := j.repair(ctx, d.Range, silent)
 		j.mu.Lock()
-		if d.err, d.lost = err, lost; err == nil {
+		d.err, d.lost = err, lost
+		if err == nil {
 			j.open = slices.DeleteFunc(j.open, func(o *journalDamage) bool { return o == d })
 		}
 		j.mu.Unlock()

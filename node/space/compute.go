@@ -56,7 +56,8 @@ func Compute(c Cluster) Figure {
 		f.Writable, f.Known = c.writable(policy, disks)
 	}
 	var all bool
-	if f.fullGroups, all = c.fullGroups(); all {
+	f.fullGroups, all = c.fullGroups()
+	if all {
 		f.Space = withFullMetadata(f.Space)
 	}
 	if c.WithReserve && (f.Short || len(f.fullGroups) > 0) {
@@ -102,7 +103,8 @@ func (c Cluster) writable(policy placement.Policy, disks map[placement.DiskID]di
 // being reclaimed still count: they may be what fills a filesystem that the metadata shares, and
 // writers should wait for that. Unless disks are short, nothing is reclaimed soon.
 func withFullMetadata(s capacity.Space) capacity.Space {
-	if s.Writable = 0; !s.Short {
+	s.Writable = 0
+	if !s.Short {
 		s.Reclaimable = 0
 	}
 	return s

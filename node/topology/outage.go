@@ -145,7 +145,8 @@ func (o *Outage) addRebuild(f *health.Facts, topo *placement.Topology, dead []ui
 	if err != nil {
 		return err
 	}
-	sizes, intake := f.SlotBytes(), map[placement.NodeID]int64{}
+	sizes := f.SlotBytes()
+	intake := map[placement.NodeID]int64{}
 	for _, pg := range f.PGs {
 		for _, d := range pg.Holders {
 			if !after.Counted(d) {
@@ -158,7 +159,8 @@ func (o *Outage) addRebuild(f *health.Facts, topo *placement.Topology, dead []ui
 	for _, m := range moves {
 		n, _ := after.NodeOf(m.To)
 		intake[n.ID] += sizes[m.PG]
-		o.WaitingBytes, busiest = o.WaitingBytes-sizes[m.PG], max(busiest, intake[n.ID])
+		o.WaitingBytes -= sizes[m.PG]
+		busiest = max(busiest, intake[n.ID])
 	}
 	o.AtLeast = health.Seconds(max(busiest, o.WaitingBytes/int64(len(dead)+len(o.Disks)))) / fill.Rate
 	return nil

@@ -26,7 +26,8 @@ func ninesWithout(f *health.Facts, topo *placement.Topology, after *health.Outlo
 		if modelled[layout] || err != nil {
 			return
 		}
-		if modelled[layout] = true; left >= needed {
+		modelled[layout] = true
+		if left >= needed {
 			nines, err = durability.Defaults().Nines(needed, zones)
 		}
 		lowest = min(lowest, nines)

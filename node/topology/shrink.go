@@ -73,7 +73,8 @@ func narrow(ctx context.Context, f *health.Facts, c Change, row *pb.PlanRow, e e
 		_, replaced := w.Successors[p.ID]
 		return replaced
 	})
-	counts, first := placement.Counts(e.topo, open), root.NextPG(f.Cluster, f.PGs[len(f.PGs)-1].ID)
+	counts := placement.Counts(e.topo, open)
+	first := root.NextPG(f.Cluster, f.PGs[len(f.PGs)-1].ID)
 	built, err := placement.Build(e.topo, w.Added, counts, first)
 	if err != nil {
 		return nil, refusal(err)

@@ -50,7 +50,8 @@ func (p *packer) addMovable(ctx context.Context, blobs []store.Owned, statuses [
 		p.waiting = map[store.Class][]movable{}
 	}
 	for i, f := range statuses {
-		class, ref := store.Class(f.Class), store.Ref{Blob: blobs[i].Blob, Len: f.Len, CRC: f.Crc}
+		class := store.Class(f.Class)
+		ref := store.Ref{Blob: blobs[i].Blob, Len: f.Len, CRC: f.Crc}
 		if f.State == pb.BlobStatus_MOVABLE && !slices.ContainsFunc(p.waiting[class], func(m movable) bool { return m.ref == ref }) {
 			p.waiting[class] = append(p.waiting[class], movable{blobs[i].Owner, ref})
 		}
@@ -119,7 +120,8 @@ func (p *packer) read(ctx context.Context, pack *blob.Pack, blobs []movable) (me
 		err := reads.Wait()
 		full := false
 		for i, b := range some {
-			if full = full || !pack.Fits(b.owner, int(b.ref.Len)); !full {
+			full = full || !pack.Fits(b.owner, int(b.ref.Len))
+			if !full {
 				taken++
 			}
 			if got[i] == nil {

@@ -34,7 +34,9 @@ func coversMark(r meta.Deletion) bool {
 // endMembers examines the packs of some members in a delete queue, and ends the rows of those that it got
 // to. short says that the cluster is short of space.
 func (w *Worker) endMembers(ctx context.Context, g *raftgroup.Group, s *GroupStats, rows []meta.Deletion, short bool) (failed error) {
-	p, began, overdue := &packer{w: w, reserve: short}, time.Now(), g.Now().CreatedSeconds()-examineFor
+	p := &packer{w: w, reserve: short}
+	began := time.Now()
+	overdue := g.Now().CreatedSeconds() - examineFor
 	examined := map[store.BlobID]error{}
 	var done []meta.Deletion
 	for _, r := range rows {
@@ -47,7 +49,8 @@ func (w *Worker) endMembers(ctx context.Context, g *raftgroup.Group, s *GroupSta
 			err = w.examine(ctx, pack, p, false)
 			examined[pack] = err
 		}
-		if failed = cmp.Or(failed, err); err == nil || int64(r.Due) < overdue {
+		failed = cmp.Or(failed, err)
+		if err == nil || int64(r.Due) < overdue {
 			done = append(done, r)
 		}
 	}

@@ -66,7 +66,8 @@ func (w *Worker) reclaimEarly(ctx context.Context, g *raftgroup.Group, s *GroupS
 	if readsErr != nil {
 		reads.Blobs = last.needed // and the zero watermark keeps everything
 	}
-	next.needed, next.dead = reads.Blobs, map[store.BlobID]time.Time{}
+	next.needed = reads.Blobs
+	next.dead = map[store.BlobID]time.Time{}
 	rows, err := queued(g, func(r meta.Deletion) bool {
 		if reads.Blobs[r.Blob.Stored()] {
 			next.kept += uint64(r.Bytes)
@@ -120,7 +121,8 @@ func queued(g *raftgroup.Group, skip func(meta.Deletion) bool, most int) (rows [
 		if skip != nil && skip(r) {
 			continue
 		}
-		if rows = append(rows, r); len(rows) == most {
+		rows = append(rows, r)
+		if len(rows) == most {
 			break
 		}
 	}

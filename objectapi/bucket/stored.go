@@ -45,7 +45,8 @@ func refOf(doc []byte) []byte {
 }
 
 func (s *stored) id(f Field) (id machine.SettingID) {
-	if id.Field = uint8(f); s != nil {
+	id.Field = uint8(f)
+	if s != nil {
 		copy(id.Digest[:], s.ref[4:])
 	}
 	return id

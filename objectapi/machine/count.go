@@ -35,7 +35,8 @@ func (c *Client) Count(ctx context.Context, ns store.NS) (all Tally, err error) 
 			all, at = Tally{}, []byte{}
 			continue
 		}
-		all, at = Tally{all.Objects + t.Objects, all.Bytes + t.Bytes, all.Partial || t.Partial}, t.end
+		all = Tally{all.Objects + t.Objects, all.Bytes + t.Bytes, all.Partial || t.Partial}
+		at = t.end
 	}
 	return all, nil
 }
@@ -132,9 +133,12 @@ func (r *tallyRec) countColumn(rd store.Reader, room int) (_ int, err error) {
 		if err != nil {
 			return 0, err
 		}
-		r.objects, r.bytes, room = r.objects+1, r.bytes+sum, room-parts
+		r.objects++
+		r.bytes += sum
+		room -= parts
 	}
-	if s.next = (rowAddr{col: col + 1}); col == colUpload {
+	s.next = (rowAddr{col: col + 1})
+	if col == colUpload {
 		r.uncounted = r.uncounted[1:]
 	}
 	return room, nil

@@ -90,7 +90,10 @@ func (t *txn) stampImport(key []byte, r *objRec) error {
 	if i.Null && null != nil && null.Source == "" || same != nil && (same.Versioned || !i.Null) {
 		return fail(importing, key, store.KindPrecondition, ReasonReplicated, "")
 	}
-	r.Version, r.Modified, r.Versioned, r.Source = i.Version, i.Modified, !i.Null, i.Source
+	r.Version = i.Version
+	r.Modified = i.Modified
+	r.Versioned = !i.Null
+	r.Source = i.Source
 	if !r.Marker && i.ETag != r.ETag() {
 		r.Override = i.ETag
 	}

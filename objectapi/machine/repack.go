@@ -78,7 +78,8 @@ func eachRow(rd store.Reader, col store.Col, key, prefix []byte, f func(suffix, 
 
 // Movable implements [store.Repacker].
 func (*Machine) Movable(rd store.Reader, key []byte, blobs []store.BlobID) ([]store.Movable, error) {
-	found, left := make([]store.Movable, len(blobs)), len(blobs)
+	found := make([]store.Movable, len(blobs))
+	left := len(blobs)
 	return found, eachMovable(rd, key, func(row bodyRow) bool {
 		for _, ref := range row.refs {
 			if i := slices.Index(blobs, ref.Blob); i >= 0 {
@@ -119,7 +120,8 @@ func applyRepack(t *txn, d *decoder) ([]byte, error) {
 		return nil, err
 	}
 	class, refs := d.class(), d.refs()
-	olds, unused := make([]store.BlobID, len(refs)), map[store.BlobID]store.Ref{}
+	olds := make([]store.BlobID, len(refs))
+	unused := map[store.BlobID]store.Ref{}
 	for i := range olds {
 		copy(olds[i][:], d.take(len(olds[i])))
 		unused[olds[i]] = refs[i]

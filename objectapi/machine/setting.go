@@ -50,7 +50,8 @@ func applyPutSetting(t *txn, d *decoder) ([]byte, error) {
 	if err := d.finish(store.KindInvalid, storingSetting); err != nil {
 		return nil, err
 	}
-	added, newest := SettingID{current.Field, sha256.Sum256(doc)}.suffix(), gen+1
+	added := SettingID{current.Field, sha256.Sum256(doc)}.suffix()
+	newest := gen + 1
 	err := eachRow(t, colJob, []byte{}, []byte{0, current.Field}, func(suffix, row []byte) (bool, error) {
 		storedFor, _, err := decodeSetting(row)
 		if bytes.Equal(suffix, added) {

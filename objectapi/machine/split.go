@@ -28,7 +28,8 @@ func (*Machine) Split(tx store.Txn, at []byte) error {
 	if err != nil || whole == nil {
 		return err
 	}
-	left, right := &tallyRec{objects: whole.objects, bytes: whole.bytes}, &tallyRec{}
+	left := &tallyRec{objects: whole.objects, bytes: whole.bytes}
+	right := &tallyRec{}
 	for _, s := range whole.uncounted {
 		switch {
 		case bytes.Compare(s.start, at) >= 0:
@@ -71,7 +72,8 @@ func mergeTallies(tx store.Txn, at []byte) error {
 		return err
 	}
 	left, right = cmp.Or(left, uncountedTally(tx.RangeStart(), at)), cmp.Or(right, uncountedTally(at, tx.RangeEnd()))
-	left.objects, left.bytes = left.objects+right.objects, left.bytes+right.bytes
+	left.objects += right.objects
+	left.bytes += right.bytes
 	for _, s := range right.uncounted {
 		if n := len(left.uncounted) - 1; n >= 0 && bytes.Equal(left.uncounted[n].end, s.start) && left.uncounted[n].next.compare(&s.next) == 0 {
 			left.uncounted[n].end = s.end

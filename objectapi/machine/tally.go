@@ -151,7 +151,8 @@ func (t *tallying) note(col store.Col, key, suffix, value []byte) {
 	}
 	if !t.loaded {
 		t.loaded = true
-		if t.before, t.err = loadTally(t.Txn, t.RangeStart()); t.before != nil {
+		t.before, t.err = loadTally(t.Txn, t.RangeStart())
+		if t.before != nil {
 			t.tally = new(*t.before)
 		}
 	}
@@ -184,10 +185,13 @@ func (t *tallying) noteUpload(key, upload []byte, exists bool) error {
 		return err
 	}
 	sum, _, err := sumParts(t.Txn, key, upload)
-	if sum += t.parts[string(upload)+string(key)]; exists {
-		t.tally.objects, t.tally.bytes = t.tally.objects+1, t.tally.bytes+sum
+	sum += t.parts[string(upload)+string(key)]
+	if exists {
+		t.tally.objects++
+		t.tally.bytes += sum
 	} else {
-		t.tally.objects, t.tally.bytes = t.tally.objects-1, t.tally.bytes-sum
+		t.tally.objects--
+		t.tally.bytes -= sum
 	}
 	return err
 }

@@ -147,7 +147,8 @@ func (c *Client) finish(ctx context.Context, ns store.NS, x *transfer, state tic
 
 // awaitUnlocked returns when the transfer that has locked an object has ended.
 func (c *Client) awaitUnlocked(ctx context.Context, ns store.NS, key []byte) error {
-	began, pause := time.Now(), retry.Exponential(time.Millisecond, 200*time.Millisecond)
+	began := time.Now()
+	pause := retry.Exponential(time.Millisecond, 200*time.Millisecond)
 	for {
 		if err := pause.Wait(ctx); err != nil {
 			return err

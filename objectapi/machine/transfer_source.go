@@ -50,7 +50,9 @@ func walkMoving(rd store.Reader, key []byte, r *objRec, visit func(col store.Col
 // Format 1: header | key | u64 stamp | uvarint rows to skip. Reply: u8 format | the page | uvarint rows to
 // skip for the next, 0 behind the last. A page has for each row: u8 column, suffix, value.
 func readBody(rd store.Reader, d *decoder) ([]byte, error) {
-	key, stamp, skip := d.bytes(), d.u64(), d.uvarint()
+	key := d.bytes()
+	stamp := d.u64()
+	skip := d.uvarint()
 	d.bad = d.bad || stamp == 0
 	if err := d.finish(store.KindInvalid, renaming); err != nil {
 		return nil, err
@@ -125,7 +127,8 @@ func applyLeft(t *txn, d *decoder) ([]byte, error) {
 	if err != nil || r == nil || r.leaving == nil || r.leaving.id != x.id {
 		return nil, err
 	}
-	if r.leaving = nil; !gone {
+	r.leaving = nil
+	if !gone {
 		putRow(t, x.from, r)
 		return nil, nil
 	}

@@ -79,7 +79,9 @@ func (x *transfer) overtaken() error {
 //
 // Format 1: transfer | uvarint page | the page, as [readBody] has it.
 func applyStage(t *txn, d *decoder) ([]byte, error) {
-	x, number, page := d.transfer(), d.uvarint(), d.bytes()
+	x := d.transfer()
+	number := d.uvarint()
+	page := d.bytes()
 	if err := d.finish(store.KindInvalid, renaming); err != nil {
 		return nil, err
 	}
@@ -103,7 +105,12 @@ func applyStage(t *txn, d *decoder) ([]byte, error) {
 //
 // Format 1: transfer | u64 stamp of the target | uvarint pages | the answer of [applyLeave] | encryption | token.
 func applyArrive(t *txn, d *decoder) ([]byte, error) {
-	x, target, pages, answer, encryption, token := d.transfer(), d.u64(), d.uvarint(), d.bytes(), d.bytes(), d.bytes()
+	x := d.transfer()
+	target := d.u64()
+	pages := d.uvarint()
+	answer := d.bytes()
+	encryption := d.bytes()
+	token := d.bytes()
 	digest := answer[:min(len(answer), sha256.Size)]
 	r, err := decodeObjRec(answer[len(digest):])
 	d.bad = d.bad || err != nil || len(encryption) > maxOpaque || len(token) > 64
@@ -133,7 +140,10 @@ func applyArrive(t *txn, d *decoder) ([]byte, error) {
 		return nil, cmp.Or(err, Overtaken(string(x.from)))
 	}
 	x.endTicket(t, k, arrived)
-	r.head, r.Encryption, r.RenameToken, r.Source = true, encryption, token, ""
+	r.head = true
+	r.Encryption = encryption
+	r.RenameToken = token
+	r.Source = ""
 	putRow(t, x.to, r)
 	e := newEncoder()
 	e.bool(left)
@@ -147,8 +157,11 @@ func (x *transfer) unpack(tx store.Txn, page uint64) error {
 	}
 	d := newDecoder(rows)
 	for len(d.b) > 0 && !d.bad {
-		col, suffix, row := store.Col(d.u8()), d.bytes(), d.bytes()
-		if d.bad = d.bad || col != colManifest && col != colPart && col != colReminder || len(suffix) < len(VersionID{}); !d.bad {
+		col := store.Col(d.u8())
+		suffix := d.bytes()
+		row := d.bytes()
+		d.bad = d.bad || col != colManifest && col != colPart && col != colReminder || len(suffix) < len(VersionID{})
+		if !d.bad {
 			tx.Put(col, x.to, suffix, row)
 		}
 	}
@@ -159,7 +172,9 @@ func (x *transfer) unpack(tx store.Txn, page uint64) error {
 //
 // Format 1: transfer | u64 patience in ms | u8 remove it unless it is open. Reply: u8 format | u8 state.
 func applyDecide(t *txn, d *decoder) ([]byte, error) {
-	x, patience, remove := d.transfer(), d.time(), d.bool()
+	x := d.transfer()
+	patience := d.time()
+	remove := d.bool()
 	if err := d.finish(store.KindInvalid, renaming); err != nil {
 		return nil, err
 	}

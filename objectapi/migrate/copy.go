@@ -139,12 +139,15 @@ func (t *transfer) sendWhole(ctx context.Context) error {
 		defer func() { resp.Body.Close() }()
 		r := t.clusterRequest(http.MethodPut, t.pair, "")
 		t.setCondition(r.Header)
-		if kms, err = t.describeObject(ctx, r.Header, resp.Header, resp.Header.Get("X-Amz-Tagging-Count") != ""); err != nil {
+		kms, err = t.describeObject(ctx, r.Header, resp.Header, resp.Header.Get("X-Amz-Tagging-Count") != "")
+		if err != nil {
 			return err
 		}
-		if sum = listed; t.twice || kms || len(listed) != md5.Size {
+		sum = listed
+		if t.twice || kms || len(listed) != md5.Size {
 			t.twice = true
-			if sum, resp, err = t.digest(ctx, resp, nil); err != nil {
+			sum, resp, err = t.digest(ctx, resp, nil)
+			if err != nil {
 				return err
 			}
 		}
@@ -193,7 +196,8 @@ type span struct{ off, size int64 }
 
 // open reads the version from the source; all of it if s is nil.
 func (t *transfer) open(ctx context.Context, s *span) (*http.Response, error) {
-	r, size := t.sourceRequest(http.MethodGet, t.from, ""), t.from.Size
+	r := t.sourceRequest(http.MethodGet, t.from, "")
+	size := t.from.Size
 	if s != nil && s.size < size {
 		size = s.size
 		r.Header.Set("Range", fmt.Sprintf("bytes=%d-%d", s.off, s.off+s.size-1))
@@ -202,7 +206,8 @@ func (t *transfer) open(ctx context.Context, s *span) (*http.Response, error) {
 	if err != nil {
 		return nil, sourceError(err)
 	}
-	if err = t.checkVersion(resp.Header); err == nil && resp.ContentLength >= 0 && resp.ContentLength != size {
+	err = t.checkVersion(resp.Header)
+	if err == nil && resp.ContentLength >= 0 && resp.ContentLength != size {
 		err = permanent{fmt.Errorf("%w: %d bytes in place of %d", errLength, resp.ContentLength, size)}
 	}
 	if err != nil {
@@ -281,14 +286,16 @@ func (t *transfer) describeObject(ctx context.Context, to, from http.Header, may
 		t.classLost.Do(func() { t.note("storage classes such as %s are not copied; their objects become STANDARD", class) })
 	}
 	// Without a header the bucket's default would apply, which may be KMS by now.
-	if kms = usesKMS(from); kms {
+	kms = usesKMS(from)
+	if kms {
 		t.reportKMS()
 		to.Set(encryptionHeader, "aws:kms")
 	} else if from.Get(encryptionHeader) != "" || t.defaultsToKMS {
 		to.Set(encryptionHeader, "AES256")
 	}
 	mayHaveTags = mayHaveTags || !t.tagsRead.Load() // AWS counts them only for a key that may read them
-	if t.want, err = t.attributesOf(ctx, t.from, mayHaveTags); err == nil {
+	t.want, err = t.attributesOf(ctx, t.from, mayHaveTags)
+	if err == nil {
 		t.sent = t.want.setHeaders(to)
 	}
 	return kms, err

@@ -27,7 +27,8 @@ const attempts = 8
 func Source(endpoint, region string, keys aws.CredentialsProvider) s3client.Client {
 	t := http.DefaultTransport.(*http.Transport).Clone()
 	t.DisableCompression = true // an object with Content-Encoding: gzip is copied as it is stored
-	t.MaxIdleConns, t.MaxIdleConnsPerHost = 2*MaxParallel, 2*MaxParallel
+	t.MaxIdleConns = 2 * MaxParallel
+	t.MaxIdleConnsPerHost = 2 * MaxParallel
 	return s3client.Client{Endpoint: endpoint, Transport: outbound.Doer(func(r *http.Request) (*http.Response, error) {
 		if r.Method != http.MethodGet && r.Method != http.MethodHead {
 			return nil, fmt.Errorf("%s would change the source", r.Method)

@@ -170,15 +170,20 @@ func explainSource(op string, err error) error {
 	case errors.Is(err, context.Canceled):
 		return err
 	case code == "AuthorizationHeaderMalformed" || code == "InvalidRegion" || s3client.Status(err) == http.StatusMovedPermanently:
-		e.Kind, e.Hint = store.KindInvalid, "give the source's region with --region, and that region's address with --from"
+		e.Kind = store.KindInvalid
+		e.Hint = "give the source's region with --region, and that region's address with --from"
 	case code == "RequestTimeTooSkewed":
-		e.Kind, e.Hint = store.KindDenied, "set the clocks of this machine and of the source"
+		e.Kind = store.KindDenied
+		e.Hint = "set the clocks of this machine and of the source"
 	case code == "NoSuchBucket":
-		e.Kind, e.Hint = store.KindNotFound, "check the bucket's name"
+		e.Kind = store.KindNotFound
+		e.Hint = "check the bucket's name"
 	case code == "AccessDenied":
-		e.Kind, e.Hint = store.KindDenied, "use a key that may read everything, or name the buckets that it may read"
+		e.Kind = store.KindDenied
+		e.Hint = "use a key that may read everything, or name the buckets that it may read"
 	case s3client.Status(err) == http.StatusForbidden || outbound.Classify(s3client.Status(err), code) == outbound.Setup:
-		e.Kind, e.Hint = store.KindDenied, "check the source's access key and secret"
+		e.Kind = store.KindDenied
+		e.Hint = "check the source's access key and secret"
 	}
 	return e
 }

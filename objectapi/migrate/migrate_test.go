@@ -60,7 +60,8 @@ func TestMemoryDoesNotGrowWithTheBucket(t *testing.T) {
 	var peak uint64
 	pages := 0
 	measure := func() {
-		if pages++; pages%max(*keyCount/20_000, 1) == 0 {
+		pages++
+		if pages%max(*keyCount/20_000, 1) == 0 {
 			var m runtime.MemStats
 			runtime.GC()
 			runtime.ReadMemStats(&m)

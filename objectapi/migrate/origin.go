@@ -110,7 +110,9 @@ func (b *bucket) identify(ctx context.Context, created string) error {
 		return err
 	}
 	earlier := b.record
-	b.record.Host, b.record.Bucket, b.record.Created = b.Host, b.name, created
+	b.record.Host = b.Host
+	b.record.Bucket = b.name
+	b.record.Created = created
 	if !b.exists {
 		return b.checkNameIsFree(ctx)
 	}

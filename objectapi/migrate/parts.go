@@ -207,7 +207,8 @@ func (t *transfer) uploadedParts(ctx context.Context, id string, spans []span) (
 				etags[p.PartNumber-1] = strings.Trim(p.ETag, `"`)
 			}
 		}
-		if marker = page.NextPartNumberMarker; !page.IsTruncated {
+		marker = page.NextPartNumberMarker
+		if !page.IsTruncated {
 			return etags, nil
 		}
 	}
@@ -221,7 +222,8 @@ func (t *transfer) uploadPart(ctx context.Context, id string, number int, s *spa
 	defer func() { resp.Body.Close() }()
 	var sum []byte
 	if t.twice {
-		if sum, resp, err = t.digest(ctx, resp, s); err != nil {
+		sum, resp, err = t.digest(ctx, resp, s)
+		if err != nil {
 			return "", err
 		}
 	}

@@ -32,7 +32,8 @@ type plan struct {
 
 // compare plans one key. Both lists are newest first.
 func compare(source, cluster []version) (p plan) {
-	imported, native := map[string][]*version{}, map[int64][]*version{}
+	imported := map[string][]*version{}
+	native := map[int64][]*version{}
 	var nativeNull *version
 	for i := range cluster {
 		switch v := &cluster[i]; {
@@ -109,9 +110,11 @@ func (p *plan) yieldToClient(source, cluster []version) (conflict bool) {
 // orders versions of the same time. It also keeps the source's order where times do not, as for a
 // multipart object at AWS, which has the time at which its upload began.
 func idAfter(last machine.VersionID, v *version) (id machine.VersionID) {
-	at, rank := uint64(max(v.Modified.UnixMilli(), 0)), uint16(1)
+	at := uint64(max(v.Modified.UnixMilli(), 0))
+	rank := uint16(1)
 	if before := binary.BigEndian.Uint64(last[:]); before >= at {
-		if at, rank = before, binary.BigEndian.Uint16(last[8:])+1; rank == 0 {
+		at, rank = before, binary.BigEndian.Uint16(last[8:])+1
+		if rank == 0 {
 			at++
 		}
 	}

@@ -38,7 +38,8 @@ func (p *Progress) Bytes() int64 { return p.CopiedBytes.Load() + p.moving.Load()
 
 // Left estimates the rest of a run that began elapsed ago, if nothing ahead has been copied before.
 func (p *Progress) Left(elapsed time.Duration) (percent int, left time.Duration, known bool) {
-	total, copied := p.total.Load(), p.Bytes()+p.Copied.Load()*versionCost
+	total := p.total.Load()
+	copied := p.Bytes() + p.Copied.Load()*versionCost
 	if total == 0 || copied == 0 {
 		return 0, 0, false
 	}

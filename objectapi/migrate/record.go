@@ -92,7 +92,9 @@ func (b *bucket) recordSetting(ctx context.Context, name, digest string) error {
 
 // cluster returns a client of the cluster to which the bucket's policy does not apply, if a run copied it.
 func (b *bucket) cluster() s3client.Client {
-	policy, claimed, run := b.policy, b.claimed, b.record.Run
+	policy := b.policy
+	claimed := b.claimed
+	run := b.record.Run
 	return s3client.Client{Endpoint: b.To.Endpoint, Transport: outbound.Doer(func(r *http.Request) (*http.Response, error) {
 		if policy != "" {
 			r.Header.Set(wire.PolicyHeader, policy)

@@ -139,7 +139,8 @@ func (b *bucket) start(ctx context.Context, tasks *errgroup.Group, p plan, stale
 	tasks.Go(func() error {
 		for _, x := range p.copy {
 			if err := b.copy(ctx, x); err != nil {
-				if p.stale, err = nil, b.settle(ctx, x, err); err != nil {
+				p.stale, err = nil, b.settle(ctx, x, err)
+				if err != nil {
 					return err
 				}
 			}

@@ -59,7 +59,8 @@ func (c *Config) findFailed(ctx context.Context, rows *machine.Client, ns store.
 				out.Next = last
 				return failed, nil
 			}
-			if out.Scanned, last = out.Scanned+1, v.Key; v.Replication != machine.Failed {
+			out.Scanned, last = out.Scanned+1, v.Key
+			if v.Replication != machine.Failed {
 				continue
 			}
 			if x := c.Again(v.Key, &v.Record, now); x != nil {

@@ -29,7 +29,8 @@ func (q *request) readImport() (err error) {
 	case !importOperations[q.op.name] || q.origin != nil || q.header(offsetHeader) != "":
 		return invalidRequest("This request cannot import an object.")
 	}
-	if q.imported, err = wire.Parse(header); err != nil {
+	q.imported, err = wire.Parse(header)
+	if err != nil {
 		return invalidArgument(wire.ImportHeader, header, "The version cannot be imported: "+err.Error())
 	}
 	return nil

@@ -80,7 +80,9 @@ func (l *pieceList) name(blobs []store.BlobID) {
 		return
 	}
 	l.room.blobs.Release(l.held)
-	l.blobs, l.held, l.unnamed = nil, 0, true
+	l.blobs = nil
+	l.held = 0
+	l.unnamed = true
 }
 
 func (l *pieceList) spill(data []byte) (err error) {
@@ -89,7 +91,8 @@ func (l *pieceList) spill(data []byte) (err error) {
 	}
 	l.onDisk += int64(len(data))
 	if l.file == nil {
-		if l.file, err = os.CreateTemp(l.room.dir, ".pieces-"); err == nil {
+		l.file, err = os.CreateTemp(l.room.dir, ".pieces-")
+		if err == nil {
 			err = os.Remove(l.file.Name())
 		}
 	}

@@ -59,7 +59,8 @@ func (q *request) queryHeaders() (h http.Header, err error) {
 		if len(p.Name) < len(prefix) || !strings.EqualFold(p.Name[:len(prefix)], prefix) {
 			continue
 		}
-		name, value := http.CanonicalHeaderKey(p.Name), strings.Trim(p.Value, " \t")
+		name := http.CanonicalHeaderKey(p.Name)
+		value := strings.Trim(p.Value, " \t")
 		switch {
 		case slices.Contains(signatureParams, name), q.isPlaceholderChecksum(name, value):
 		case !httpguts.ValidHeaderFieldName(name) || !httpguts.ValidHeaderFieldValue(value):

@@ -72,7 +72,8 @@ func (s *share) give(n int) {
 func (s *share) addLocked(n int64) {
 	accounts := s.budget.holdings.byAccount
 	s.held += n
-	if accounts[s.account] += n; accounts[s.account] == 0 {
+	accounts[s.account] += n
+	if accounts[s.account] == 0 {
 		delete(accounts, s.account)
 	}
 }

@@ -67,7 +67,8 @@ func (a *authenticator) authenticate(r *http.Request, pattern string, call *audi
 		call.Caller = administrator
 		return nil
 	case bearer && a.isMetricsToken(token):
-		if call.Caller = scraper; permissionOf(pattern).opener != iam.ActionReadMetrics {
+		call.Caller = scraper
+		if permissionOf(pattern).opener != iam.ActionReadMetrics {
 			return denied(errors.New("the metrics token opens only /metrics"), "use `cairn login`")
 		}
 		return nil
@@ -120,7 +121,8 @@ func (a *authenticator) verifySignature(r *http.Request, body []byte) (*iam.Iden
 	path, query := uri.Split(r.RequestURI)
 	signed := &sigv4.Request{Method: r.Method, Path: path, Host: r.Host, Header: r.Header, ContentLength: r.ContentLength, Transfer: r.TransferEncoding}
 	var err error
-	if signed.Query, err = uri.ParseQuery(query); err != nil {
+	signed.Query, err = uri.ParseQuery(query)
+	if err != nil {
 		return nil, store.Errorf(store.KindInvalid, "read request", "%w", err)
 	}
 	if r.Header.Get("X-Amz-Content-Sha256") != string(sigv4.Unsigned) {

@@ -58,7 +58,8 @@ func (h credentialHandler) metricsToken(r *http.Request) (any, error) {
 	}
 	n, err := h.nodes.firstSynced(r.Context())
 	if err == nil && body.Rotate {
-		if err = n.Root().Require(r.Context(), "rotate the metrics token", version.V3); err == nil {
+		err = n.Root().Require(r.Context(), "rotate the metrics token", version.V3)
+		if err == nil {
 			err = n.Root().PutName(r.Context(), store.NameMetricsToken, metricsTokenName, nil)
 		}
 	}

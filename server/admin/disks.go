@@ -44,7 +44,8 @@ func (h diskHandler) replaceDisk(r *http.Request, body client.ReplaceDiskRequest
 				return nil, &store.Error{Op: "give up disk", Kind: store.KindConflict, Resource: "disk " + body.Path, Hint: "finalize the upgrade first"}
 			}
 			done.Replaces = uint32(number)
-			if done.GroupsUnreadable, err = h.approveReplacement(ctx, n, facts, []uint32{done.Replaces}, body); err != nil {
+			done.GroupsUnreadable, err = h.approveReplacement(ctx, n, facts, []uint32{done.Replaces}, body)
+			if err != nil {
 				return nil, err
 			}
 			return done, n.Root().MarkReplaced(ctx, placement.DiskID(number))

@@ -24,7 +24,8 @@ func (h fileHandler) createShare(r *http.Request, q client.CreateShareRequest) (
 	}
 	spec := share.Spec{Name: q.Name, MaxBytes: q.MaxBytes, Origin: q.Origin}
 	if q.From != nil {
-		if spec.From, err = h.files.findInScope(r, q.From.Filesystem); err != nil {
+		spec.From, err = h.files.findInScope(r, q.From.Filesystem)
+		if err != nil {
 			return nil, err
 		}
 		spec.Snapshot, spec.Path = q.From.Snapshot, q.From.Path

@@ -49,7 +49,8 @@ func newDualListener(inner net.Listener, config *tls.Config) *dualListener {
 
 func (l *dualListener) classify(conn net.Conn) {
 	peeked := &peekedConn{conn, bufio.NewReaderSize(conn, 16)}
-	timeout, done := time.NewTimer(firstByteTimeout), make(chan struct{})
+	timeout := time.NewTimer(firstByteTimeout)
+	done := make(chan struct{})
 	defer timeout.Stop()
 	l.running.Go(func() {
 		select {

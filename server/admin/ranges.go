@@ -42,11 +42,17 @@ func findNamespace(ctx context.Context, n *node.Node, name string) (store.NS, er
 		id, err := catalog.New(n.Store()).Resolve(ctx, volume)
 		return id.Family, err
 	}
-	kind, nameKind, rest := store.KindObject, store.NameBucket, strings.TrimSuffix(strings.TrimPrefix(name, "s3://"), "/")
+	kind := store.KindObject
+	nameKind := store.NameBucket
+	rest := strings.TrimSuffix(strings.TrimPrefix(name, "s3://"), "/")
 	if fs, ok := strings.CutPrefix(name, rangePrefixes[store.KindFile]); ok {
-		kind, nameKind, rest = store.KindFile, store.NameFilesystem, fs
+		kind = store.KindFile
+		nameKind = store.NameFilesystem
+		rest = fs
 	} else if table, ok := strings.CutPrefix(name, rangePrefixes[store.KindTable]); ok {
-		kind, nameKind, rest = store.KindTable, store.NameTable, table
+		kind = store.KindTable
+		nameKind = store.NameTable
+		rest = table
 	}
 	entry, err := n.Root().Lookup(ctx, nameKind, rest)
 	if store.Is(err, store.KindNotFound) {
@@ -76,7 +82,8 @@ func (h rangeHandler) listRanges(r *http.Request) (any, error) {
 }
 
 func describeRanges(ctx context.Context, n *node.Node, namespaces ...store.NS) client.RangeList {
-	list, entries := client.RangeList{Ranges: []client.Range{}}, n.Root().View().Namespaces()
+	list := client.RangeList{Ranges: []client.Range{}}
+	entries := n.Root().View().Namespaces()
 	for _, r := range n.Ranges().List(ctx, namespaces...) {
 		list.Ranges = append(list.Ranges, client.Range{
 			Name: namespaceName(store.NS(r.Ns), entries[store.NS(r.Ns)]), Start: showKey(store.NS(r.Ns), r.Start), End: showKey(store.NS(r.Ns), r.End),
@@ -112,7 +119,8 @@ func (h rangeHandler) changeRange(r *http.Request, req client.RangeRequest) (any
 	}
 	keys := [][]byte{[]byte(req.Key)}
 	if ns.Kind() == store.KindFile {
-		if keys, err = h.fileKeys(r.Context(), req.Name, req.Key, path.Base(r.URL.Path) == "split"); err != nil {
+		keys, err = h.fileKeys(r.Context(), req.Name, req.Key, path.Base(r.URL.Path) == "split")
+		if err != nil {
 			return nil, err
 		}
 	}

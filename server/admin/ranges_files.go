@@ -30,7 +30,8 @@ func (h rangeHandler) fileKeys(ctx context.Context, name, key string, split bool
 	}
 	var start, end machine.Ino
 	if _, bad := fmt.Sscanf(key, "%016x", &start); bad != nil || hex.EncodeToString(start.Key()) != key {
-		if start, end, err = h.files.RegionOf(ctx, f, key); err != nil {
+		start, end, err = h.files.RegionOf(ctx, f, key)
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -41,7 +41,8 @@ func (h upgradeHandler) upgradeStatus(r *http.Request) (any, error) {
 			Name: n.Name, Zone: n.Zone, Up: f.ReportOf(n.Id) != nil, Build: n.Build, MinVersion: max(n.MinVersion, 1), MaxVersion: max(n.MaxVersion, 1),
 		})
 	}
-	if status.Mounts, err = h.files.mountVersions(r.Context(), scopeOf(r)); err != nil {
+	status.Mounts, err = h.files.mountVersions(r.Context(), scopeOf(r))
+	if err != nil {
 		status.MountsError = err.Error()
 	}
 	return status, nil
@@ -65,7 +66,8 @@ func (s fileService) mountVersions(ctx context.Context, owner string) ([]client.
 				break
 			}
 			for _, x := range page.List {
-				mounts, after = append(mounts, client.MountVersion{Filesystem: f.Name, Host: x.Host, Build: x.Version}), x.ID
+				mounts = append(mounts, client.MountVersion{Filesystem: f.Name, Host: x.Host, Build: x.Version})
+				after = x.ID
 			}
 			more = len(page.List) == machine.MaxPage
 		}

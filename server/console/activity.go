@@ -17,7 +17,8 @@ func (v *visit) activityPage(body any) *ui.Page {
 }
 
 func searchAudit(v *visit) (*ui.Page, error) {
-	by, value := cmp.Or(v.query("by"), "EventName"), strings.TrimSpace(v.query("value"))
+	by := cmp.Or(v.query("by"), "EventName")
+	value := strings.TrimSpace(v.query("value"))
 	fields := []ui.Field{
 		filled(choice("by", "Search by", "", option("EventName", "Operation"), option("Username", "User"), option("ResourceName", "Resource"), option("AccessKeyId", "Access key")), by),
 		filled(line("value", "Equal to", ""), value),

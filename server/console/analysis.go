@@ -32,7 +32,8 @@ func explainAccess(v *visit) (*ui.Page, error) {
 		fields = append(fields, filled(line(keyField(i+1), fmt.Sprint("Condition key ", i+1, ", as NAME=VALUE"), ""), key))
 	}
 	question := ui.Card{Title: "Test a request without making it", Body: ui.Filter("Explain", fields...)}
-	if page.Body = question; q.Action == "" {
+	page.Body = question
+	if q.Action == "" {
 		return page, nil
 	}
 	if path, ok := strings.CutPrefix(q.Resource, "s3://"); ok {

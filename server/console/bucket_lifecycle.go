@@ -142,7 +142,8 @@ func (v *visit) ruleDeletion(kind string, found bool, effect string, s step, err
 }
 
 func previewLifecycle(v *visit) (*ui.Page, error) {
-	bucket, field := v.part("bucket"), filled(line("at", "As of a date, or a time from now", ""), v.query("at"), "7d", "30d", "365d")
+	bucket := v.part("bucket")
+	field := filled(line("at", "As of a date, or a time from now", ""), v.query("at"), "7d", "30d", "365d")
 	in := &input{fields: []ui.Field{field}}
 	request := client.LifecyclePreviewRequest{At: in.moment("at", clustertime.Now())}
 	table := ui.NewTable("The rules would do nothing.", "Key", "Action", "Rule", ">Size")
@@ -155,7 +156,9 @@ func previewLifecycle(v *visit) (*ui.Page, error) {
 		for _, a := range part.Actions[:min(len(part.Actions), pageRows-len(table.Rows))] {
 			table.Add(a.Key, strings.TrimSpace(a.Action+" "+a.To), a.Rule, ui.Bytes(a.Bytes))
 		}
-		request.From, examined, due = part.Next, examined+part.Examined, due+len(part.Actions)
+		request.From = part.Next
+		examined += part.Examined
+		due += len(part.Actions)
 	}
 	result := any([]any{
 		ui.P(ui.Counted(due, "action") + " would be due, among " + when(!request.From.Done, "the first ") + ui.Counted(examined, "version") + ". Nothing was changed."),

@@ -38,7 +38,8 @@ func (v *visit) showReplication() (any, error) {
 	at := bucketURL(v.part("bucket"))
 	rules := ui.NewTable("No rules. A rule copies new versions to another bucket, here or in another store.", "Rule", "Applies to", "Destination", "")
 	for _, r := range now.Rules {
-		id, f := aws.ToString(r.ID), cmp.Or(r.Filter, &types.ReplicationRuleFilter{})
+		id := aws.ToString(r.ID)
+		f := cmp.Or(r.Filter, &types.ReplicationRuleFilter{})
 		//lint:ignore SA1019 Rules of the older schema have their prefix here.
 		scope := prefixScope(cmp.Or(f.Prefix, r.Prefix))
 		if f.And != nil || f.Tag != nil {

@@ -159,7 +159,8 @@ func showBucketUsage(v *visit) (*ui.Page, error) {
 		}
 		for _, c := range part.Classes {
 			if sums[c.Class] == nil {
-				order, sums[c.Class] = append(order, c.Class), &[4]client.ObjectCount{}
+				order = append(order, c.Class)
+				sums[c.Class] = &[4]client.ObjectCount{}
 			}
 			var onDisks client.ObjectCount
 			for _, code := range c.Codes {
@@ -170,7 +171,8 @@ func showBucketUsage(v *visit) (*ui.Page, error) {
 				sums[c.Class][i].Bytes += count.Bytes
 			}
 		}
-		if cursor = part.Cursor; cursor == "" || time.Since(began) > scanTime {
+		cursor = part.Cursor
+		if cursor == "" || time.Since(began) > scanTime {
 			break
 		}
 	}

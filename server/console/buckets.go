@@ -24,7 +24,8 @@ func listBuckets(v *visit) (*ui.Page, error) {
 	if name := strings.TrimSpace(v.query("open")); name != "" {
 		return nil, redirect(bucketURL(name))
 	}
-	create, search := primary("Create a bucket", "/new/bucket"), v.query("search")
+	create := primary("Create a bucket", "/new/bucket")
+	search := v.query("search")
 	out, err := v.S3.ListBuckets(v.ctx, &s3.ListBucketsInput{MaxBuckets: aws.Int32(pageRows), Prefix: optional(search), ContinuationToken: optional(v.query("next"))})
 	if hasCode(err, "AccessDenied") {
 		return v.namedBuckets(), nil

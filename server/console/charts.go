@@ -88,7 +88,8 @@ func (v *visit) chartsOf(account, namespace, dimension, id string, charts ...res
 		if cmp.Or(account, v.who.DisplayName) != v.who.DisplayName {
 			return ui.Muted("Only users of the account " + account + " can read its metrics."), nil
 		}
-		step, end := sources.Step(v.span()), clustertime.Now().Truncate(time.Minute)
+		step := sources.Step(v.span())
+		end := clustertime.Now().Truncate(time.Minute)
 		var drawn []any
 		for _, spec := range charts {
 			c := ui.Chart{Title: spec.title, From: end.Add(-v.span()).Truncate(step), To: end, Step: step, Format: spec.format}

@@ -114,7 +114,8 @@ func (v *visit) mounts(f *client.Filesystem) (any, error) {
 
 func showDirectories(v *visit) (*ui.Page, error) {
 	return v.filesystemPage(func(f *client.Filesystem, page *ui.Page) error {
-		at, dir := filesystemURL(f), path.Join("/", v.query("path"))
+		at := filesystemURL(f)
+		dir := path.Join("/", v.query("path"))
 		whole, err := v.Admin.PathUsage(v.ctx, f.ID, dir)
 		if err != nil {
 			return err
@@ -175,7 +176,8 @@ func showTrash(v *visit) (*ui.Page, error) {
 		for _, e := range shown {
 			table.Add(e.Path, ui.Bytes(e.Bytes), e.Removed, buttons(e.Path, link("Restore", href(filesystemURL(f)+"/trash/restore", "path", e.Path))))
 		}
-		page.Actions, page.Body = when(len(all) > 0, []ui.Link{danger("Empty the trash", filesystemURL(f)+"/trash/empty")}), ui.Card{Body: []any{table, next}}
+		page.Actions = when(len(all) > 0, []ui.Link{danger("Empty the trash", filesystemURL(f)+"/trash/empty")})
+		page.Body = ui.Card{Body: []any{table, next}}
 		return err
 	})
 }

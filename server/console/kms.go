@@ -30,7 +30,8 @@ func (v *visit) kmsAliases() (byKey map[string][]string, err error) {
 		for _, a := range page.Aliases {
 			byKey[a.TargetKeyId] = append(byKey[a.TargetKeyId], strings.TrimPrefix(a.AliasName, "alias/"))
 		}
-		if next = page.NextMarker; err != nil || next == "" {
+		next = page.NextMarker
+		if err != nil || next == "" {
 			return byKey, err
 		}
 	}
@@ -111,7 +112,9 @@ func changeKMSKey(v *visit) (*action, error) {
 		run: func() error { return v.KMS(v.ctx, change.operation, map[string]string{"KeyId": id}, nil) },
 	})}
 	if v.part("change") == "delete" {
-		a.intro, a.loss, a.name = nil, change.effect, name
+		a.intro = nil
+		a.loss = change.effect
+		a.name = name
 	}
 	return a, nil
 }

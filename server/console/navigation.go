@@ -93,7 +93,8 @@ const pageRows = 100
 // paginate returns the part of a whole list that the URL asks for, and the link to the next part.
 func paginate[T any](v *visit, all []T) ([]T, []ui.Link) {
 	from, _ := strconv.Atoi(v.query("next"))
-	if from = min(max(from, 0), len(all)); len(all)-from <= pageRows {
+	from = min(max(from, 0), len(all))
+	if len(all)-from <= pageRows {
 		return all[from:], nil
 	}
 	return all[from : from+pageRows], v.nextPage(strconv.Itoa(from + pageRows))

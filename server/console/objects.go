@@ -87,7 +87,9 @@ func (v *visit) versions(prefix, delimiter, key, version string, limit int32) (l
 }
 
 func listObjects(v *visit) (*ui.Page, error) {
-	at, search, all := bucketURL(v.part("bucket")), v.query("search"), v.query("versions")
+	at := bucketURL(v.part("bucket"))
+	search := v.query("search")
+	all := v.query("versions")
 	folder := v.query("prefix")
 	if v.r.URL.Query().Has("folder") { // from the search form, whose fields cannot hold every character
 		folder = decoded(aws.String(v.query("folder")))
@@ -162,7 +164,8 @@ func (v *visit) trailTo(key string) (trail []ui.Link, name string) {
 		prefix += part + "/"
 		trail = append(trail, link(cmp.Or(strings.TrimSpace(part), "(no name)"), href(at, "prefix", prefix)))
 	}
-	if name = parts[len(parts)-1]; strings.TrimSpace(name) == "" {
+	name = parts[len(parts)-1]
+	if strings.TrimSpace(name) == "" {
 		name = "(no name)"
 	}
 	return trail, name

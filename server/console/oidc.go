@@ -96,7 +96,8 @@ func (c *Console) beginOIDC(w http.ResponseWriter, r *http.Request) {
 
 func (c *Console) finishOIDC(w http.ResponseWriter, r *http.Request) {
 	var pending pendingSignIn
-	begun, query := c.cookies.Get(r, attemptCookie, &pending, clustertime.Now()), r.URL.Query()
+	begun := c.cookies.Get(r, attemptCookie, &pending, clustertime.Now())
+	query := r.URL.Query()
 	c.cookies.Clear(w, r, attemptCookie)
 	c.signIn(w, r, cmp.Or(pending.Next, "/"), func(ctx context.Context) (*iam.Identity, string, error) {
 		switch {

@@ -66,7 +66,8 @@ func problems(conditions []client.Condition, advice bool) any {
 	alike := map[string][]client.Condition{}
 	for _, c := range conditions {
 		if advice == (c.Severity == client.SeverityInfo) {
-			names, alike[c.Name] = append(names, when(alike[c.Name] == nil, []string{c.Name})...), append(alike[c.Name], c)
+			names = append(names, when(alike[c.Name] == nil, []string{c.Name})...)
+			alike[c.Name] = append(alike[c.Name], c)
 		}
 	}
 	var notes []any
@@ -101,9 +102,11 @@ func overviewStats(s *client.Status, h *client.History) any {
 	case h == nil:
 		full.Below = "The history cannot be read"
 	case h.FullAt != nil:
-		full.Value, full.Below = h.FullAt, "At the last week’s growth"
+		full.Value = h.FullAt
+		full.Below = "At the last week’s growth"
 	case len(h.Space) > 3:
-		full.Value, full.Below = "Not in sight", "At the last week’s growth"
+		full.Value = "Not in sight"
+		full.Below = "At the last week’s growth"
 	}
 	c := s.Capacity
 	return ui.Stats(

@@ -65,7 +65,8 @@ func showPrincipal(v *visit) (*ui.Page, error) {
 	if err != nil {
 		return nil, err
 	}
-	at, e := p.link().URL, cmp.Or(found.User, found.Group, found.Role)
+	at := p.link().URL
+	e := cmp.Or(found.User, found.Group, found.Role)
 	cards := []card{{title: "Policies", load: p.showPolicies, actions: []ui.Link{link("Attach a policy", at+"/attach"), link("Write an inline policy", at+"/inline")}}}
 	switch p.kind {
 	case "User":

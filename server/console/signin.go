@@ -122,7 +122,9 @@ func nextOf(r *http.Request) string {
 func (c *Console) showSignIn(w http.ResponseWriter, r *http.Request) { c.signInPage(w, r, nil) }
 
 func (c *Console) signInPage(w http.ResponseWriter, r *http.Request, err error) {
-	status, problem, next := http.StatusOK, any(nil), when(nextOf(r) != "/", nextOf(r))
+	status := http.StatusOK
+	problem := any(nil)
+	next := when(nextOf(r) != "/", nextOf(r))
 	if err != nil {
 		status, problem = describe(err)
 	}
@@ -174,7 +176,9 @@ func (c *Console) signInWithKey(w http.ResponseWriter, r *http.Request) {
 		c.signInPage(w, r, err)
 		return
 	}
-	key, secret, token := strings.TrimSpace(r.PostForm.Get("key")), r.PostForm.Get("secret"), strings.TrimSpace(r.PostForm.Get("token"))
+	key := strings.TrimSpace(r.PostForm.Get("key"))
+	secret := r.PostForm.Get("secret")
+	token := strings.TrimSpace(r.PostForm.Get("token"))
 	c.signIn(w, r, nextOf(r), func(ctx context.Context) (*iam.Identity, string, error) {
 		who, err := c.identify(ctx, key, token)
 		if err != nil {

@@ -97,7 +97,9 @@ func (p paced) Write(b []byte) (int, error) {
 // upload serves transfer.js. PUT stores an object, or with the parameter upload one part. POST begins
 // a multipart upload, or with that parameter completes it from a list of ETags. DELETE aborts it.
 func upload(v *visit) error {
-	o, id, reply := v.object(), v.query("upload"), map[string]string{}
+	o := v.object()
+	id := v.query("upload")
+	reply := map[string]string{}
 	var err error
 	switch {
 	case v.r.Method == http.MethodPut:
@@ -108,7 +110,8 @@ func upload(v *visit) error {
 		_, err = v.S3.AbortMultipartUpload(ctx, &s3.AbortMultipartUploadInput{Bucket: &o.bucket, Key: &o.key, UploadId: &id})
 	case id == "":
 		var out *s3.CreateMultipartUploadOutput
-		if out, err = v.S3.CreateMultipartUpload(v.ctx, &s3.CreateMultipartUploadInput{Bucket: &o.bucket, Key: &o.key, ContentType: optional(v.query("type"))}); err == nil {
+		out, err = v.S3.CreateMultipartUpload(v.ctx, &s3.CreateMultipartUploadInput{Bucket: &o.bucket, Key: &o.key, ContentType: optional(v.query("type"))})
+		if err == nil {
 			reply["upload"] = aws.ToString(out.UploadId)
 		}
 	default:

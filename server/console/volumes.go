@@ -39,7 +39,9 @@ func listVolumes(v *visit) (*ui.Page, error) {
 	shown, next := paginate(v, all)
 	for _, x := range shown {
 		at := under("/volumes", x.ID)
-		name, state, actions := any(toVolume(&x)), badge(x.State), []ui.Link{link("Snapshot", at+"/snapshot")}
+		name := any(toVolume(&x))
+		state := badge(x.State)
+		actions := []ui.Link{link("Snapshot", at+"/snapshot")}
 		if x.State == "recoverable" {
 			name, state, actions = volumeName(&x), []any{ui.Badge(ui.Warning, "deleted"), ui.Muted("Gone ", x.Until)}, []ui.Link{link("Restore", at+"/undelete")}
 		}
@@ -60,7 +62,8 @@ func (v *visit) orphanedSnapshots(volumes []client.Volume) any {
 		live[x.ID] = x.State != "recoverable"
 	}
 	all, err := v.volumes(v.operator).ListSnapshots(v.ctx, "")
-	if all = slices.DeleteFunc(all, func(s client.Snapshot) bool { return live[s.Volume] || s.State == "recoverable" }); len(all) == 0 && err == nil {
+	all = slices.DeleteFunc(all, func(s client.Snapshot) bool { return live[s.Volume] || s.State == "recoverable" })
+	if len(all) == 0 && err == nil {
 		return nil
 	}
 	return v.cards(card{title: "Snapshots of deleted volumes", load: func() (any, error) { return v.snapshotTimeline(all, nil), err }})

@@ -82,10 +82,13 @@ func bucketError(op, name string, err error) error {
 	}
 	e, known := bucketErrors[refusal.Code]
 	if !known {
-		if e.Kind = store.KindConflict; s3client.Temporary(err) {
+		e.Kind = store.KindConflict
+		if s3client.Temporary(err) {
 			e.Kind = store.KindUnavailable
 		}
 	}
-	e.Op, e.Resource, e.Err = op, name, refusal
+	e.Op = op
+	e.Resource = name
+	e.Err = refusal
 	return &e
 }

@@ -79,7 +79,9 @@ func (s *serviceTests) run() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	close(s.running)
-	s.latest, s.at, s.running = results, time.Now(), nil
+	s.latest = results
+	s.at = time.Now()
+	s.running = nil
 }
 
 // test wraps the proof, and unwraps one of the stored keys.

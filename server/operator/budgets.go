@@ -30,7 +30,8 @@ func budgetChanges(labels map[string]string, held, stoppable kube.BudgetSpec, na
 	hold := func(except []string) {
 		spec := kube.BudgetSpec{Selector: selectPods(labels, "NotIn", except), MaxUnavailable: new(0)}
 		if !reflect.DeepEqual(spec, held) {
-			held, changes = spec, append(changes, budgetChange{suffix: heldSuffix, spec: spec})
+			held = spec
+			changes = append(changes, budgetChange{suffix: heldSuffix, spec: spec})
 		}
 	}
 	// maxUnavailable would count from the StatefulSet's replicas, not from the selected pods.

@@ -101,7 +101,8 @@ func (m *podManager) askCluster(ctx context.Context, pods []pod) error {
 	var calls sync.WaitGroup // each call waits for the nodes that are silent
 	for i := range pods {
 		p := &pods[i]
-		if p.up = up[p.name]; !p.up {
+		p.up = up[p.name]
+		if !p.up {
 			p.reason = "its node does not respond"
 			continue
 		}

@@ -59,7 +59,8 @@ func (r *reaping) enter(ns store.NS, cmd []byte) *sharedReap {
 func (r *reaping) leave(ns store.NS, s *sharedReap) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if s.callers--; s.callers == 0 {
+	s.callers--
+	if s.callers == 0 {
 		delete(r.by, ns)
 	}
 }

@@ -35,7 +35,8 @@ func TestQuotaSetUnderLoadLosesNoClosedFile(t *testing.T) {
 				defer func() { require.NoError(t, f.Close()) }()
 				_, err = f.Write(ctx, make([]byte, 1000), 0)
 				require.NoError(t, err)
-				if err = f.Flush(ctx, 1); err == nil {
+				err = f.Flush(ctx, 1)
+				if err == nil {
 					closed = append(closed, m.Ino)
 				}
 				return err

@@ -72,7 +72,8 @@ func Space(names store.Names, users *iam.Service, measure func(context.Context) 
 		Name: "space", Every: 15 * time.Minute,
 		Wanted: func(ctx context.Context) (some bool, err error) {
 			for _, kind := range []store.NameKind{store.NameBucket, store.NameVolume, store.NameFilesystem} {
-				if some, err = anyOf(names, kind)(ctx); some || err != nil {
+				some, err = anyOf(names, kind)(ctx)
+				if some || err != nil {
 					break
 				}
 			}

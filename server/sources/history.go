@@ -83,7 +83,10 @@ func fullAt(points []client.SpacePoint) *time.Time {
 	var sumX, sumY, sumXX, sumXY float64
 	for _, p := range points {
 		x, y := p.At.Sub(last.At).Seconds(), p.Used-last.Used
-		sumX, sumY, sumXX, sumXY = sumX+x, sumY+y, sumXX+x*x, sumXY+x*y
+		sumX += x
+		sumY += y
+		sumXX += x * x
+		sumXY += x * y
 	}
 	perSecond := (n*sumXY - sumX*sumY) / (n*sumXX - sumX*sumX)
 	if perSecond <= 0 || last.Writable/perSecond > maxOutlook.Seconds() {

@@ -138,7 +138,8 @@ func (f *bubbleFiles) check() error {
 	for _, s := range append(snapshots.List, files.Snapshot{Used: present.Used}) {
 		names, inodes := map[files.Ino]map[string]*files.Attr{}, map[files.Ino]bool{}
 		for _, dir := range f.dirs {
-			if names[dir], err = listAsOf(ctx, c, dir, s.Name); err != nil {
+			names[dir], err = listAsOf(ctx, c, dir, s.Name)
+			if err != nil {
 				return err
 			}
 			for _, a := range names[dir] {

@@ -104,7 +104,8 @@ func (o *oracle) checkWith(f diskFault) {
 func (o *oracle) anyWorking() (name string) {
 	find := func() error {
 		for _, i := range o.rng.Perm(len(o.Names())) {
-			if name = o.Names()[i]; name != o.impaired && o.through(name, func(store.Store) {}) {
+			name = o.Names()[i]
+			if name != o.impaired && o.through(name, func(store.Store) {}) {
 				return nil
 			}
 		}

@@ -96,7 +96,8 @@ func (s smallObjects) verify(t *testing.T, cl *s3.Client) {
 func (s smallObjects) thin(t *testing.T, cl *s3.Client, oneIn int) {
 	i := 0
 	for key := range s {
-		if i++; i%oneIn != 0 {
+		i++
+		if i%oneIn != 0 {
 			_, err := cl.DeleteObject(t.Context(), &s3.DeleteObjectInput{Bucket: aws.String(bucket), Key: &key})
 			require.NoError(t, err)
 			delete(s, key)

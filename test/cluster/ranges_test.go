@@ -218,7 +218,8 @@ func testBalancerSplitsAFilesystem(t *testing.T) {
 	require.EventuallyWithT(t, func(c *assert.CollectT) {
 		groups := map[uint32]bool{}
 		for _, r := range d.Node("a1").Root().View().Ranges(ns) {
-			if groups[r.Group] = true; len(r.Start) > 0 {
+			groups[r.Group] = true
+			if len(r.Start) > 0 {
 				start := files.Ino(binary.BigEndian.Uint64(r.Start))
 				assert.Equal(t, start, layout.Region(start))
 			}

@@ -45,7 +45,8 @@ func (c *cluster) retry(t *testing.T, args ...string) (out string) {
 	t.Helper()
 	eventually(t, func() error {
 		r := c.try(t, args...)
-		if out = r.stdout; r.exit != 0 {
+		out = r.stdout
+		if r.exit != 0 {
 			return fmt.Errorf("cairn %s: %s", strings.Join(args, " "), r.stderr)
 		}
 		return nil

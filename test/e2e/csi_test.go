@@ -345,7 +345,8 @@ func TestCSISanity(t *testing.T) {
 			require.NoError(t, xml.Unmarshal(text, &report))
 			counts := map[string]int{}
 			for _, k := range report.Cases {
-				if counts[k.Status]++; k.Status == "skipped" {
+				counts[k.Status]++
+				if k.Status == "skipped" {
 					require.Regexp(t, strings.Join(sanitySkips, "|"), k.Skipped.Message, k.Name)
 				}
 			}

@@ -474,7 +474,8 @@ func (c *chartRelease) awaitHealthy(nodes int) (status *client.Status) {
 				return fmt.Errorf("cairn-%d is not ready", i)
 			}
 		}
-		if status, err = c.admin("cairn-root-account").Status(c.t.Context()); err != nil {
+		status, err = c.admin("cairn-root-account").Status(c.t.Context())
+		if err != nil {
 			return err
 		}
 		return chartWants(status.Verdict == "healthy", "%s: %+v", status.Summary, status.Conditions)

@@ -73,7 +73,8 @@ spec:
 func (w *workload) awaitPhaseAfter(pod string, phases ...string) (phase string) {
 	w.t.Helper()
 	eventually(w.t, guestTime, func() error {
-		if phase = w.k.field("{.status.phase}", "pod", pod); slices.Contains(phases, phase) {
+		phase = w.k.field("{.status.phase}", "pod", pod)
+		if slices.Contains(phases, phase) {
 			return fmt.Errorf("pod %s is still %s", pod, phase)
 		}
 		return nil

@@ -56,7 +56,9 @@ func report(in io.Reader, out, skips io.Writer, total int) error {
 			}
 			continue
 		}
-		result, name, detail := end[1], end[2], end[3]
+		result := end[1]
+		name := end[2]
+		detail := end[3]
 		if result == "FAIL" {
 			p.print(out)
 		}

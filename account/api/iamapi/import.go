@@ -154,7 +154,8 @@ func (m *importer) put(k *kind, name string, count *int, fill func(*call, *entit
 	if e.Name != name {
 		m.result.Renamed = append(m.result.Renamed, admin.RenamedEntity{Kind: k.word, Name: name, As: e.Name})
 	}
-	if m.done[k.word+"/"+name] = e.ID; k == policies {
+	m.done[k.word+"/"+name] = e.ID
+	if k == policies {
 		m.done[k.word+"/"+name] = e.arn
 	}
 	return nil
@@ -251,7 +252,8 @@ func (m *importer) setUser(c *call, e *entity, u *admin.ImportedUser) error {
 			m.newSecret = m.newSecret || !c.api.iam.HasSecret(k.ID, own.KeyRow, k.Secret)
 		}
 		m.written[k.ID] = limits
-		if row.Attrs, err = c.api.iam.UserKeyAttrs(c.account, e.Entity, k.ID, k.Secret, limits); err != nil {
+		row.Attrs, err = c.api.iam.UserKeyAttrs(c.account, e.Entity, k.ID, k.Secret, limits)
+		if err != nil {
 			return notImported(err.Error())
 		}
 		row.Owner, ids = c.account.Name, append(ids, k.ID)

@@ -30,7 +30,9 @@ func (m *importer) chooseNames(c *call) error {
 	for _, u := range m.Users {
 		wanted[users] = append(wanted[users], u.Name)
 	}
-	m.names, m.earlier, m.byTag = map[string]string{}, nil, false
+	m.names = map[string]string{}
+	m.earlier = nil
+	m.byTag = false
 	for _, k := range []*kind{policies, groups, users} {
 		taken := map[string]*entity{} // by the name in lower case
 		for e := range c.all(k) {

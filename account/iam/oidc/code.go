@@ -37,7 +37,8 @@ func (v *Verifier) Begin(ctx context.Context, c Client, redirectURI string) (str
 	if err != nil || u.Scheme != "https" && (u.Scheme != "http" || !strings.HasPrefix(c.Issuer, "http://")) {
 		return "", a, fmt.Errorf("%w: its authorization_endpoint is not an https URL", ErrUnreachable)
 	}
-	challenge, query := sha256.Sum256([]byte(a.CodeVerifier)), u.Query()
+	challenge := sha256.Sum256([]byte(a.CodeVerifier))
+	query := u.Query()
 	for name, value := range map[string]string{
 		"response_type": "code", "client_id": c.ID, "redirect_uri": redirectURI, "scope": strings.Join(c.Scopes, " "),
 		"state": a.State, "nonce": a.Nonce, "code_challenge": base64.RawURLEncoding.EncodeToString(challenge[:]), "code_challenge_method": "S256",

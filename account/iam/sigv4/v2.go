@@ -83,7 +83,8 @@ func parseV2Query(r *Request) (*Claim, error) {
 		return nil, fail(AccessDenied, "Query-string authentication requires the Signature, Expires and AWSAccessKeyId parameters")
 	}
 	var err error
-	if c.until, err = strconv.ParseInt(c.date, 10, 64); err != nil {
+	c.until, err = strconv.ParseInt(c.date, 10, 64)
+	if err != nil {
 		return nil, fail(AccessDenied, "Expires must be a number of seconds since 1970.")
 	}
 	c.Token = strings.Join(r.amzValues()["x-amz-security-token"], ",")
@@ -91,7 +92,8 @@ func parseV2Query(r *Request) (*Claim, error) {
 }
 
 func (c *Claim) readV2Payload(r *Request) error {
-	if c.Payload = Payload(r.Header.Get(headerPayload)); c.Payload == "" {
+	c.Payload = Payload(r.Header.Get(headerPayload))
+	if c.Payload == "" {
 		c.Payload = Unsigned
 	}
 	if c.Payload.signedChunks() {
@@ -186,7 +188,8 @@ func (r *Request) v2Query() string {
 	separator := "?"
 	for _, p := range signed {
 		b.WriteString(separator + p.Name)
-		if separator = "&"; p.Value != "" {
+		separator = "&"
+		if p.Value != "" {
 			b.WriteString("=" + p.Value)
 		}
 	}

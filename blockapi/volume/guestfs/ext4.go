@@ -90,7 +90,9 @@ func extentNode(node []byte) (entries []byte, depth uint16) {
 // findGroups finds the group descriptors, and the bitmaps and the inode table of each group.
 func (fs *ext4) findGroups() error {
 	field := func(at int) int64 { return int64(le.Uint32(fs.super[at:])) }
-	inodes, groupInodes, features := field(0), field(0x28), field(0x60)
+	inodes := field(0)
+	groupInodes := field(0x28)
+	features := field(0x60)
 	descriptorSize := int64(32)
 	if features&feature64Bit != 0 {
 		descriptorSize = int64(le.Uint16(fs.super[0xfe:]))

@@ -50,7 +50,8 @@ func (l *Log) certifyLocked() {
 				reached = min(reached, r.synced)
 			}
 		}
-		if certain = max(certain, reached); certain < s.end {
+		certain = max(certain, reached)
+		if certain < s.end {
 			break
 		}
 	}

@@ -23,7 +23,8 @@ func Peek(ctx context.Context, cfg *Config, t *machine.Takeover) (*Recovered, er
 	if err := s.run(ctx); err != nil {
 		return nil, err
 	}
-	if r.End = r.plan(s); r.End < t.Volume.Sealed {
+	r.End = r.plan(s)
+	if r.End < t.Volume.Sealed {
 		return nil, store.Errorf(store.KindUnavailable, "read journal", "the journal replicas of %v that respond lack flushed writes", cfg.Branch)
 	}
 	r.Lost = r.End

@@ -147,7 +147,8 @@ func (c *savedContext) open(token string) (*cluster, error) {
 	}
 	cfg := client.Config{Address: c.URL, Token: token, Credentials: client.Credentials{AccessKeyID: c.AccessKey, SecretAccessKey: c.Secret, SessionToken: c.SessionToken}}
 	if c.Profile != "" && token == "" {
-		if cfg.Credentials, err = profileCredentials(c.Profile); err != nil {
+		cfg.Credentials, err = profileCredentials(c.Profile)
+		if err != nil {
 			return nil, fmt.Errorf("get the credentials of profile %s: %w", c.Profile, err)
 		}
 	}

@@ -71,7 +71,8 @@ func (o *csiOptions) run(ctx context.Context, g *global) error {
 		return err
 	}
 	cfg := csi.Config{Version: node.Version, API: api.Client, Logger: slog.New(slog.NewTextHandler(g.err, nil)), Controller: o.service != "node"}
-	if cfg.Socket, err = filepath.Abs(socket); err != nil {
+	cfg.Socket, err = filepath.Abs(socket)
+	if err != nil {
 		return err
 	}
 	if o.service != "controller" {
@@ -81,7 +82,8 @@ func (o *csiOptions) run(ctx context.Context, g *global) error {
 		o.node.Key = client.Credentials{
 			AccessKeyID: os.Getenv("AWS_ACCESS_KEY_ID"), SecretAccessKey: os.Getenv("AWS_SECRET_ACCESS_KEY"), SessionToken: os.Getenv("AWS_SESSION_TOKEN"),
 		}
-		o.node.S3, cfg.Node = os.Getenv("AWS_ENDPOINT_URL"), &o.node
+		o.node.S3 = os.Getenv("AWS_ENDPOINT_URL")
+		cfg.Node = &o.node
 	}
 	return csi.Serve(ctx, cfg, func() {
 		if g.json { // a reader that has gone is no reason to stop

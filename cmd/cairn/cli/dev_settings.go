@@ -64,7 +64,8 @@ func (o *devOptions) loadSettings(f *pflag.FlagSet, env []string, warnings io.Wr
 	}
 	// A dev cluster always serves S3 and the admin API: an empty address means any port.
 	set.S3, set.Admin = cmp.Or(set.S3, ":0"), cmp.Or(set.Admin, ":0")
-	set.NBD, set.Advertise = cmp.Or(o.flags["nbd"], set.NBD), ""
+	set.NBD = cmp.Or(o.flags["nbd"], set.NBD)
+	set.Advertise = ""
 	set.Name, set.Zone = "", ""
 	o.settings, o.layout.OneZone = set, set.OneZone
 	return nil
@@ -73,6 +74,10 @@ func (o *devOptions) loadSettings(f *pflag.FlagSet, env []string, warnings io.Wr
 // configureNode gives a node of the dev cluster the settings that concern the engine.
 func (o *devOptions) configureNode(n *config.Config) {
 	set := o.settings
-	n.DownOut, n.ScrubInterval, n.MetaGroups, n.Backup = set.DownOut, set.ScrubInterval, set.MetaGroups, set.Backup
-	n.NodesPerMetaGroup, n.Ranges = set.NodesPerMetaGroup, set.Ranges
+	n.DownOut = set.DownOut
+	n.ScrubInterval = set.ScrubInterval
+	n.MetaGroups = set.MetaGroups
+	n.Backup = set.Backup
+	n.NodesPerMetaGroup = set.NodesPerMetaGroup
+	n.Ranges = set.Ranges
 }

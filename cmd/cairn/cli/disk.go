@@ -33,7 +33,8 @@ You can also add the disk to the configuration file and reload the node.`,
 		Args:    cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			req.Node, req.Path = args[0], args[1]
-			if req.Bytes, err = units.ParseSize(cmp.Or(bytes, "0")); err != nil {
+			req.Bytes, err = units.ParseSize(cmp.Or(bytes, "0"))
+			if err != nil {
 				return cmderr.Usage(err)
 			}
 			api, err := g.client()

@@ -67,7 +67,9 @@ func runDiskReopen(ctx context.Context, g *global, req client.ReopenDiskRequest,
 	if err != nil {
 		return err
 	}
-	result.Verified, result.VerifiedBytes, result.BadShards = true, scrub.TotalBytes, scrub.BadShards
+	result.Verified = true
+	result.VerifiedBytes = scrub.TotalBytes
+	result.BadShards = scrub.BadShards
 	text += fmt.Sprintf("; verified %s of shards", size(scrub.TotalBytes))
 	if scrub.BadShards > 0 {
 		text += fmt.Sprintf("\n%d shards are damaged or missing; `cairn scrub` shows their repair", scrub.BadShards)

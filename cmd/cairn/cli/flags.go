@@ -6,6 +6,8 @@ import "github.com/spf13/pflag"
 // scripts written for an earlier release keep working. Both set the same value.
 func keepOldFlag(flags *pflag.FlagSet, name, old string) {
 	alias := *flags.Lookup(name)
-	alias.Name, alias.Shorthand, alias.Hidden = old, "", true
+	alias.Name = old
+	alias.Shorthand = ""
+	alias.Hidden = true
 	flags.AddFlag(&alias)
 }

@@ -48,7 +48,8 @@ show" prints on a node, or compare it when you are asked.`,
 		Example: "  cairn login https://10.0.1.1:9001 --fingerprint 9f86d081…\n  cairn login cairn.example.com --name prod --profile ops",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) (err error) {
-			if saved.URL, err = loginURL(args[0]); err != nil {
+			saved.URL, err = loginURL(args[0])
+			if err != nil {
 				return err
 			}
 			if err := saved.trustFrom(fingerprint, caFile); err != nil {

@@ -105,7 +105,8 @@ func runMigrate(ctx context.Context, g *global, o migrateOptions, buckets []stri
 	}
 	var archive *minio.Archive
 	if o.archive != "" {
-		if archive, err = minio.ReadArchive(o.archive); err != nil {
+		archive, err = minio.ReadArchive(o.archive)
+		if err != nil {
 			return usagef("--iam %s: %v; create the archive with `mc admin cluster iam export ALIAS`", o.archive, err)
 		}
 	}
@@ -154,7 +155,8 @@ func runMigrate(ctx context.Context, g *global, o migrateOptions, buckets []stri
 
 // sourceAddress does not quote the address in its errors, because it may contain a password.
 func sourceAddress(address string) (*url.URL, error) {
-	if address = strings.TrimSpace(address); address == "" {
+	address = strings.TrimSpace(address)
+	if address == "" {
 		return nil, usagef("--from is required: the address of the source's S3 API, such as http://minio:9000")
 	}
 	if !strings.Contains(address, "://") {
@@ -186,14 +188,16 @@ func regionOf(u *url.URL) string {
 func sourceCredentials(ctx context.Context, profile string) (cfg aws.Config, key string, err error) {
 	if profile == "" {
 		env := func(name string) string { return strings.TrimSpace(os.Getenv("CAIRN_SOURCE_" + name)) }
-		if key = env("ACCESS_KEY"); key == "" || env("SECRET_KEY") == "" {
+		key = env("ACCESS_KEY")
+		if key == "" || env("SECRET_KEY") == "" {
 			return cfg, "", usagef("set CAIRN_SOURCE_ACCESS_KEY and CAIRN_SOURCE_SECRET_KEY to the source's key, or name an AWS profile with --profile")
 		}
 		cfg.Credentials = credentials.NewStaticCredentialsProvider(key, env("SECRET_KEY"), env("SESSION_TOKEN"))
 		return cfg, key, nil
 	}
 	var c aws.Credentials
-	if cfg, err = awsconfig.Load(ctx, config.WithSharedConfigProfile(profile)); err == nil {
+	cfg, err = awsconfig.Load(ctx, config.WithSharedConfigProfile(profile))
+	if err == nil {
 		c, err = cfg.Credentials.Retrieve(ctx)
 	}
 	if err != nil {

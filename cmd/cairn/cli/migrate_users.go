@@ -73,7 +73,10 @@ func importUsers(ctx context.Context, g *global, api *cluster, m *migrate.Migrat
 	if result.Kept > 0 {
 		report.noteEntity("users", fmt.Sprintf("%d access keys that the archive lacks are kept because of --no-delete", result.Kept))
 	}
-	report.Users, report.Groups, report.Policies, report.Revoked = result.Users, result.Groups, result.Policies, result.Revoked
+	report.Users = result.Users
+	report.Groups = result.Groups
+	report.Policies = result.Policies
+	report.Revoked = result.Revoked
 	return nil
 }
 

@@ -49,7 +49,8 @@ func probeObject(ctx context.Context, api *client.Client) (err error) {
 	defer func() {
 		ctx := context.WithoutCancel(ctx)
 		_, failed := sendProbe(ctx, api, http.MethodDelete, object, nil)
-		if failed = errors.Join(failed, api.DeleteBucket(ctx, bucket)); failed != nil {
+		failed = errors.Join(failed, api.DeleteBucket(ctx, bucket))
+		if failed != nil {
 			err = errors.Join(err, fmt.Errorf("%w; delete the bucket %s yourself", failed, bucket))
 		}
 	}()

@@ -58,9 +58,11 @@ func runRecover(ctx context.Context, g *global, req client.RecoveryRequest, yes 
 	if err != nil {
 		return err
 	}
-	step, doing := api.PlanRecovery, "recover: inspecting the remaining nodes"
+	step := api.PlanRecovery
+	doing := "recover: inspecting the remaining nodes"
 	if yes {
-		step, doing = api.Recover, "recover: fencing the lost nodes and electing leaders"
+		step = api.Recover
+		doing = "recover: fencing the lost nodes and electing leaders"
 	}
 	stop := showProgress(g.err, func() string { return doing })
 	plan, err := step(ctx, req)

@@ -14,7 +14,8 @@ import (
 func runMetadataScrub(ctx context.Context, g *global, wait bool) error {
 	var groups []client.MetadataScrub
 	err := followScrub(ctx, g, wait, func(api *cluster) (progress string, err error) {
-		if groups, err = api.ListMetadataScrubs(ctx); slices.ContainsFunc(groups, metadataScrubBusy) {
+		groups, err = api.ListMetadataScrubs(ctx)
+		if slices.ContainsFunc(groups, metadataScrubBusy) {
 			progress = metadataScrubProgress(groups)
 		}
 		return progress, err
@@ -56,7 +57,8 @@ func metadataScrubProgress(groups []client.MetadataScrub) string {
 		if s.State != client.ScrubFullSpeed {
 			done++
 		}
-		damaged, read = damaged+damagedReplicas(s), read+s.ReadBytes
+		damaged += damagedReplicas(s)
+		read += s.ReadBytes
 	}
 	return fmt.Sprintf("metadata: compared %d of %d groups, read %s of those in progress, %d replicas to replace", done, len(groups), size(read), damaged)
 }

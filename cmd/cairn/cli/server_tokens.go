@@ -53,12 +53,14 @@ func joinByTokens(ctx context.Context, s tokenStore, cfg *config.Config, log *sl
 		case err != nil:
 			return err
 		case len(tokens) == 0 && cfg.Found:
-			if err = s.checkBootstrap(ctx, cfg); err == nil {
+			err = s.checkBootstrap(ctx, cfg)
+			if err == nil {
 				return nil
 			}
 		default:
 			cfg.Found = false
-			if err = joinThrough(ctx, cfg, tokens); err == nil || store.Is(err, store.KindConflict) {
+			err = joinThrough(ctx, cfg, tokens)
+			if err == nil || store.Is(err, store.KindConflict) {
 				return err
 			}
 		}
@@ -86,7 +88,8 @@ func joinThrough(ctx context.Context, cfg *config.Config, tokens map[string]stri
 		if err == nil {
 			return nil
 		}
-		if last = fmt.Errorf("join with %s%s: %w", member, tokenSuffix, err); store.Is(err, store.KindConflict) {
+		last = fmt.Errorf("join with %s%s: %w", member, tokenSuffix, err)
+		if store.Is(err, store.KindConflict) {
 			break
 		}
 	}

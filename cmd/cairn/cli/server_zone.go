@@ -36,7 +36,8 @@ func (o *serverOptions) adoptZone(ctx context.Context, cfg *config.Config, log *
 	zone := cmp.Or(host.Metadata.Labels[o.zoneLabel], config.DefaultZone)
 	switch {
 	case noIdentity != nil:
-		if cfg.Zone = zone; zone == config.DefaultZone {
+		cfg.Zone = zone
+		if zone == config.DefaultZone {
 			log.Warn("the Kubernetes node has no zone label; the new node shares one zone with all such nodes", "label", o.zoneLabel, "zone", zone)
 		}
 	case zone != cfg.Zone:

@@ -220,7 +220,8 @@ func (b *bundle) add(name string, v any) {
 	content, isText := v.([]byte)
 	if !isText {
 		var err error
-		if content, err = json.MarshalIndent(v, "", "  "); err != nil {
+		content, err = json.MarshalIndent(v, "", "  ")
+		if err != nil {
 			b.miss(name, err.Error())
 			return
 		}

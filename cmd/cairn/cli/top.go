@@ -65,7 +65,8 @@ func runTop(ctx context.Context, g *global, o topOptions) error {
 	}
 	meter := topMeter{}
 	began := time.Now()
-	if _, err = meter.sample(ctx, api); err != nil {
+	_, err = meter.sample(ctx, api)
+	if err != nil {
 		return err
 	}
 	for n := 0; o.count == 0 || n < o.count; n++ {

@@ -85,9 +85,13 @@ func (m topMeter) frame(load *client.Load) *topFrame {
 		before, seen := m[now.Name]
 		switch {
 		case now.Unsupported:
-			n.State, now, before = "unsupported", client.NodeLoad{}, client.NodeLoad{}
+			n.State = "unsupported"
+			now = client.NodeLoad{}
+			before = client.NodeLoad{}
 		case now.Error != "":
-			n.State, now, before = "silent", client.NodeLoad{}, client.NodeLoad{}
+			n.State = "silent"
+			now = client.NodeLoad{}
+			before = client.NodeLoad{}
 		case !seen:
 			n.State, before = "new", now
 		case !now.Started.Equal(before.Started):

@@ -52,7 +52,8 @@ func runTrace(ctx context.Context, g *global, query client.TraceQuery, count int
 			return err
 		}
 		if now := strings.Join(trace.Silent, ", "); now != silent {
-			if silent = now; now != "" {
+			silent = now
+			if now != "" {
 				fmt.Fprintf(g.err, "no requests from %s: down, or of an earlier release\n", now)
 			}
 		}

@@ -39,7 +39,8 @@ To map a volume at boot, use the systemd unit cairn-volume@VOLUME.service.`,
 		Example: "  cairn volume map db && mkfs.ext4 /dev/disk/by-id/cairn-db\n  cairn volume map db@before-upgrade --server https://cairn.example:9000",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) (err error) {
-			if o.Name, o.Host, err = parseMapName(args[0]); err != nil {
+			o.Name, o.Host, err = parseMapName(args[0])
+			if err != nil {
 				return err
 			}
 			if csi.IsIncarnation(o.Host) && os.Getenv(csi.DriverVariable) == "" {

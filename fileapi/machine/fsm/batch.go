@@ -33,7 +33,8 @@ func eachPart(x *machine.Batch, c *change, apply func(*machine.Part) (version ui
 			}
 			c.rows = c.rows[:0]
 		}
-		if c.now = p.At; max(p.At-now, now-p.At) > machine.MaxLease*int64(time.Millisecond) {
+		c.now = p.At
+		if max(p.At-now, now-p.At) > machine.MaxLease*int64(time.Millisecond) {
 			c.now = now
 		}
 		version, err := apply(p)
@@ -121,7 +122,8 @@ func (c *change) reserved(n machine.Ino) error {
 	if n&machine.BlockMask != 0 || n <= machine.Root || !drawn {
 		return machine.Refuse(store.KindInvalid, machine.ReasonArgument, "%v for a directory", n)
 	}
-	if _, err = c.inode(n); store.ReasonOf(err) == machine.ReasonStale {
+	_, err = c.inode(n)
+	if store.ReasonOf(err) == machine.ReasonStale {
 		return nil
 	}
 	if err == nil {

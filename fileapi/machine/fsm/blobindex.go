@@ -67,7 +67,8 @@ func (t *tracker) track(changes []*blobChange, sum *blobChange) error {
 	}
 	// live is a lower bound: chunks that the command did not touch may refer to more.
 	live := machine.Union(added)
-	lost, first := !live.Covers(machine.Union(removed)), sum.fresh || t.backfill
+	lost := !live.Covers(machine.Union(removed))
+	first := sum.fresh || t.backfill
 	sparse := (lost || first) && !machine.Dense(live.Bytes(), int(sum.ref.Len))
 	if !sparse && (!first || !fragment) {
 		return nil
@@ -82,7 +83,8 @@ func (t *tracker) track(changes []*blobChange, sum *blobChange) error {
 // mark makes a blob a candidate. r is its row if the command has changed that.
 func (t *tracker) mark(key machine.BlobKey, r *blobRec) (err error) {
 	if r == nil {
-		if r, err = load[blobRec](t.c.view, machine.ColBlob, key.Home, key.Blob[:], "blob row"); r == nil || err != nil {
+		r, err = load[blobRec](t.c.view, machine.ColBlob, key.Home, key.Blob[:], "blob row")
+		if r == nil || err != nil {
 			return err
 		}
 	}

@@ -54,7 +54,8 @@ func (v view) scanChunks(col store.Col, from machine.Place) (found []*chunkVersi
 	}
 	work, last := 0, from
 	for ok := it.SeekGE(from.Ino.Key(), slices.Concat(prefix, machine.Be32(from.Chunk))); ok; {
-		at, of := machine.Place{Ino: machine.InoOf(it.Key())}, machine.ColChunk
+		at := machine.Place{Ino: machine.InoOf(it.Key())}
+		of := machine.ColChunk
 		if col == machine.ColOld {
 			of = store.Col(it.Suffix()[0])
 		}
@@ -67,7 +68,8 @@ func (v view) scanChunks(col store.Col, from machine.Place) (found []*chunkVersi
 		if work >= machine.StepCompaction && at != last {
 			return found, &at, nil
 		}
-		if last = at; of != machine.ColChunk {
+		last = at
+		if of != machine.ColChunk {
 			work++
 			ok = it.SeekGE(at.Ino.Key(), prefix)
 			continue

@@ -11,7 +11,8 @@ func readListCandidates(x *machine.ListCandidates, v view) (machine.Wirer, error
 	out, seen := &machine.Candidates{}, 0
 	return out, v.eachIndexed(machine.ColCandidate, x.From.CandidateSuffix(), func(suffix, value []byte) (bool, error) {
 		key := machine.BlobKey{Home: machine.InoOf(suffix), Blob: store.BlobID(suffix[8:])}
-		if seen++; seen > machine.StepPaths || len(out.List) == machine.MaxCandidates {
+		seen++
+		if seen > machine.StepPaths || len(out.List) == machine.MaxCandidates {
 			out.Next = key
 			return true, nil
 		}
@@ -41,7 +42,8 @@ func readBlobUse(x *machine.AskBlobUse, v view) (machine.Wirer, error) {
 	if err != nil || r == nil {
 		return &machine.BlobUse{}, err
 	}
-	out, work := &machine.BlobUse{Ref: store.Ref{Blob: x.Blob, Len: r.len, CRC: r.crc}, Tier: machine.TierCount - 1}, 0
+	out := &machine.BlobUse{Ref: store.Ref{Blob: x.Blob, Len: r.len, CRC: r.crc}, Tier: machine.TierCount - 1}
+	work := 0
 	err = v.eachReferrer(x.BlobKey, x.From, func(p machine.Place) (bool, error) {
 		if work >= machine.StepCompaction {
 			out.Next = p

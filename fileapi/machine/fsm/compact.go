@@ -60,7 +60,8 @@ func lookRagged(x *machine.AskRagged, it store.Iterator, out *machine.Ragged) er
 	seen := 0
 	for ok := it.SeekGE(x.From.Ino.Key(), machine.Be32(x.From.Chunk)); ok; ok = it.Next() {
 		at := machine.Place{Ino: machine.InoOf(it.Key()), Chunk: suffix32(it.Suffix())}
-		if seen++; seen > machine.StepChunks {
+		seen++
+		if seen > machine.StepChunks {
 			out.Next = at
 			return nil
 		}

@@ -80,7 +80,8 @@ func readBacklog(_ *machine.AskBacklog, v view) (machine.Wirer, error) {
 		return nil, err
 	}
 	out := &machine.Backlog{Compaction: *s, Unindexed: !s.Indexed}
-	if out.Sweepable, err = v.sweepable(f); err != nil {
+	out.Sweepable, err = v.sweepable(f)
+	if err != nil {
 		return nil, err
 	}
 	return out, v.eachIndexed(machine.ColCandidate, nil, func(_, _ []byte) (bool, error) {

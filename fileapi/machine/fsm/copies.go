@@ -68,7 +68,8 @@ func loadShared[T any, P interface {
 
 // copyOf returns this range's copy of a shared row, which is empty if the row is not there.
 func (v view) copyOf(col store.Col, suffix []byte) ([]byte, error) {
-	here, name := machine.InoOf(v.ranges.RangeKey()), copySuffix(col, suffix)
+	here := machine.InoOf(v.ranges.RangeKey())
+	name := copySuffix(col, suffix)
 	if r, err := load[machine.ValueRec](v, machine.ColCopy, here, name, "copy row"); err != nil {
 		return nil, err
 	} else if r != nil {
@@ -78,7 +79,8 @@ func (v view) copyOf(col store.Col, suffix []byte) ([]byte, error) {
 	if err != nil || !v.ranges.Command() || !ok && col == machine.ColSession { // nothing would remove the copy of a session that has gone
 		return row, err
 	}
-	if row, err = project(col, row); err != nil {
+	row, err = project(col, row)
+	if err != nil {
 		return nil, err
 	}
 	l, err := v.copies(name)

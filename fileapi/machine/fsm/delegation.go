@@ -57,8 +57,11 @@ func (c *change) anyLimit(dir machine.Ino, uid uint32) (machine.Usage, error) {
 		return limit, err
 	} else if known != nil {
 		limit = known.limit
-	} else if limit, err = c.limitsOf(usageScope{uid: uid}); err != nil {
-		return limit, err
+	} else {
+		limit, err = c.limitsOf(usageScope{uid: uid})
+		if err != nil {
+			return limit, err
+		}
 	}
 	for {
 		if known, err := c.deltaOf(usageScope{dir: dir}); err != nil {

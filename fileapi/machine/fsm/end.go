@@ -63,7 +63,8 @@ func applyErase(x *machine.Erase, c *change) (machine.Wirer, error) {
 		if next != nil {
 			return &machine.Erasing{Next: *next}, nil
 		}
-		if at++; at == len(machine.Erased) {
+		at++
+		if at == len(machine.Erased) {
 			if c.layout.First != 0 && !c.layout.Split { // the ranges of a split one need it until they are dropped
 				c.delete(machine.ColLayout, machine.Root, nil)
 			}

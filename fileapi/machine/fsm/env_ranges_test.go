@@ -62,7 +62,8 @@ func (s *shaker) shake() {
 	s.e.inspect(func(v view) error {
 		var inos []machine.Ino
 		for n := machine.Root + 1; len(inos) < 100; n++ {
-			if n, _ = v.inodeFrom(n); n == 0 {
+			n, _ = v.inodeFrom(n)
+			if n == 0 {
 				break
 			}
 			inos = append(inos, n)

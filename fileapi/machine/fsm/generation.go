@@ -30,7 +30,8 @@ func skipRetired(l machine.Layout, f *fsRec) {
 // skipRetiredSnapshots does the same for the numbers and the slots of snapshots.
 func skipRetiredSnapshots(l machine.Layout, s *newestRec) {
 	if first := machine.SnapshotID(l.Era.First()); s.last < first {
-		s.last, s.slot = first, (s.slot+machine.Slots/2)&machine.SlotMask
+		s.last = first
+		s.slot = (s.slot + machine.Slots/2) & machine.SlotMask
 	}
 }
 

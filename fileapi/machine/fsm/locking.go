@@ -30,7 +30,8 @@ func applySetLock(x *machine.SetLock, c *change) (machine.Wirer, error) {
 	case x.Unlock:
 		r.release(&x.Lock)
 	default:
-		if out, err = takeLock(x, c, r); err != nil {
+		out, err = takeLock(x, c, r)
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -61,7 +61,8 @@ func bornInode(x *machine.Make, c *change, dir *inode) (*inode, error) {
 		return nil, err
 	}
 	n := &inode{changed: true}
-	if n.Attr = x.Attr(dir.Ino, no, c.now); x.Type == machine.TypeDir {
+	n.Attr = x.Attr(dir.Ino, no, c.now)
+	if x.Type == machine.TypeDir {
 		n.Next, n.Cookie = no+1, firstCookie
 	}
 	c.inodes = append(c.inodes, n)

@@ -76,7 +76,8 @@ func readSeek(x *machine.AskSeek, v view) (machine.Wirer, error) {
 	}
 	at, seen, done := x.Off, 0, false
 	err = v.walk(machine.ColChunk, x.Ino, machine.Be32(uint32(x.Off/machine.ChunkSize)), func(suffix, value []byte) (bool, error) {
-		if seen++; seen > machine.StepChunks {
+		seen++
+		if seen > machine.StepChunks {
 			return true, nil
 		}
 		var k chunkRec
@@ -134,7 +135,8 @@ func readFirstMaps(x *machine.AskFirstMaps, v view) (machine.Wirer, error) {
 		}
 		m := got.(*machine.Map)
 		out.List = append(out.List, *m)
-		if size += m.Bytes(); size > machine.PageBytes {
+		size += m.Bytes()
+		if size > machine.PageBytes {
 			break
 		}
 	}

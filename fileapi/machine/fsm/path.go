@@ -32,7 +32,8 @@ func (v view) follow(who *machine.Caller, p *machine.Path) (*machine.InodeRec, e
 		if err != nil {
 			return nil, err
 		}
-		if at, err = v.inode(e.Ino); err != nil {
+		at, err = v.inode(e.Ino)
+		if err != nil {
 			return nil, err
 		}
 	}

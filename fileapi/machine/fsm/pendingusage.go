@@ -82,7 +82,8 @@ func (c *change) deltaOf(to usageScope) (*usageDelta, error) {
 	}
 	limit, err := c.limitsOf(to)
 	d := &usageDelta{usageScope: to, limit: limit}
-	c.pending.deltas, c.pending.changed = append(c.pending.deltas, d), true
+	c.pending.deltas = append(c.pending.deltas, d)
+	c.pending.changed = true
 	return d, err
 }
 
@@ -120,7 +121,9 @@ func (c *change) addPending(to usageScope, bytes, inodes int64) (noted bool, err
 		return false, err
 	}
 	takes := d.takes(bytes, inodes)
-	d.bytes, d.inodes, c.pending.changed = d.bytes+bytes, d.inodes+inodes, true
+	d.bytes += bytes
+	d.inodes += inodes
+	c.pending.changed = true
 	if takes {
 		return true, nil
 	}
@@ -142,7 +145,9 @@ func (c *change) renewCredit(d *usageDelta) error {
 	if err != nil {
 		return err
 	}
-	d.credited, bytes, inodes = min(bytes, inodes) >= 0, min(bytes/4, creditBytes), min(inodes/4, creditInodes)
+	d.credited = min(bytes, inodes) >= 0
+	bytes = min(bytes/4, creditBytes)
+	inodes = min(inodes/4, creditInodes)
 	if !d.credited || d.limit.Bytes == 0 {
 		bytes = 0
 	}
@@ -207,7 +212,8 @@ func (v view) eachPendingUsage(f func(key machine.Ino, l *pendingUsageRec) error
 	}
 	for err == nil && it.Next() {
 		var l *pendingUsageRec // read again, because the command may have removed it
-		if l, err = load[pendingUsageRec](v, machine.ColPendingUsage, machine.InoOf(it.Key()), nil, "pending usage row"); l != nil && err == nil {
+		l, err = load[pendingUsageRec](v, machine.ColPendingUsage, machine.InoOf(it.Key()), nil, "pending usage row")
+		if l != nil && err == nil {
 			err = f(machine.InoOf(it.Key()), l)
 		}
 	}
@@ -223,7 +229,8 @@ func (c *change) postPendingUsage() error {
 		}
 		return c.post(l.deltas...)
 	})
-	if c.pending = nil; err != nil || own == nil {
+	c.pending = nil
+	if err != nil || own == nil {
 		return err
 	}
 	return c.post(own.deltas...)
@@ -238,7 +245,9 @@ func (c *change) postAll() error {
 	if err := before.postPendingUsage(); err != nil {
 		return err
 	}
-	c.inodes, c.owners, c.pending = nil, nil, nil
+	c.inodes = nil
+	c.owners = nil
+	c.pending = nil
 	_, err := before.commit()
 	return err
 }

@@ -19,7 +19,8 @@ func applyPut(x *machine.Put, c *change) (machine.Wirer, error) {
 	p := places[len(places)-1]
 	var old *inode
 	if p.EntryRec != nil {
-		if old, err = c.inode(p.Ino); err != nil {
+		old, err = c.inode(p.Ino)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -155,7 +156,8 @@ func (c *change) succeed(n, old *inode, p *place) error {
 		if err != nil {
 			return err
 		}
-		n.Flags, n.Plain = n.Flags|machine.FlagACL|machine.FlagXattr, false
+		n.Flags = n.Flags | machine.FlagACL | machine.FlagXattr
+		n.Plain = false
 		c.put(machine.ColXattr, n.Ino, []byte(machine.XattrAccess), &machine.ValueRec{Value: a.Format()})
 	}
 	if err := c.leave(p); err != nil {

@@ -134,7 +134,8 @@ func (*Machine) Do(ctx context.Context, call store.Call, cmd []byte) ([]byte, er
 	if op == machine.OpTouch {
 		return protocol.DoFirst(ctx, call, cmd, machine.ColSession)
 	}
-	if call.Key = homeKey(call.Key); (op == machine.OpBatch || op == machine.OpCommit) && machine.InoOf(call.Key) == machine.Root { // as older mounts send all
+	call.Key = homeKey(call.Key)
+	if (op == machine.OpBatch || op == machine.OpCommit) && machine.InoOf(call.Key) == machine.Root { // as older mounts send all
 		if _, x, err := machine.Commands.Read(c, op); err == nil {
 			call.Key = homeKey(x.(interface{ Route() machine.Ino }).Route().Key())
 		}

@@ -164,7 +164,8 @@ func TestRemovalSurvivesAMergeOfItsRange(t *testing.T) {
 			require.NoError(t, e.move(e.a, "file", e.b))
 			queries := 0
 			e.host.asked = func() {
-				if queries++; queries == at {
+				queries++
+				if queries == at {
 					e.s.Merge(e.ns, e.b.Key())
 				}
 			}
@@ -187,7 +188,8 @@ func TestRenameAcrossRangesSurvivesItsCoordinator(t *testing.T) {
 				e.make(e.b, "file", machine.TypeFile, 0o666)
 				e.host.steps, died = 0, false
 				e.host.step = func(n int) error {
-					if died = n > last; died {
+					died = n > last
+					if died {
 						return &store.Error{Kind: store.KindTimeout}
 					}
 					return nil

@@ -67,7 +67,8 @@ func applySurvey(x *machine.Survey, c *change) (machine.Wirer, error) {
 			h = &orphanEpochRec{c.at, 1}
 			c.put(machine.ColOrphanEpoch, machine.Root, nil, h)
 		}
-		if out.Before = h.passed; said > h.current {
+		out.Before = h.passed
+		if said > h.current {
 			out.Before = h.current
 		}
 	}
@@ -117,10 +118,12 @@ func applyTidy(x *machine.Tidy, c *change) (machine.Wirer, error) {
 
 func tidyRemovals(x *machine.Tidy, c *change, out *tidied) error {
 	r, err := c.reapOrphans(x.Before)
-	if out.Reaped = *r; err != nil || out.More {
+	out.Reaped = *r
+	if err != nil || out.More {
 		return err
 	}
-	if out.More, err = c.emptyTrash(); err != nil {
+	out.More, err = c.emptyTrash()
+	if err != nil {
 		return err
 	}
 	return c.eachIndexedHere(machine.ColOrphan, machine.BE64(uint64(x.Before)), func(suffix, _ []byte) (bool, error) {
@@ -154,7 +157,8 @@ func applyConclude(x *machine.Conclude, c *change) (machine.Wirer, error) {
 	}
 	h, err := c.orphanEpoch()
 	if x.Waiting && x.Before == h.current {
-		if out.More = true; c.at > h.current {
+		out.More = true
+		if c.at > h.current {
 			c.put(machine.ColOrphanEpoch, machine.Root, nil, &orphanEpochRec{c.at, h.current})
 		}
 	}
@@ -169,7 +173,9 @@ func reapRanges(ctx context.Context, call store.Call, sweep bool) ([]byte, error
 	if err := protocol.Sweep(ctx, call); err != nil {
 		return nil, err
 	}
-	c, last, sum := machine.NewClient(call.Rows, call.NS), machine.Conclude{}, machine.Reaped{}
+	c := machine.NewClient(call.Rows, call.NS)
+	last := machine.Conclude{}
+	sum := machine.Reaped{}
 	if err := c.Do(ctx, machine.Root, machine.OpSurvey, &machine.Survey{Sweep: sweep}, &last.ReapPlan); err != nil {
 		return nil, err
 	}
@@ -177,7 +183,9 @@ func reapRanges(ctx context.Context, call store.Call, sweep bool) ([]byte, error
 		if err := c.Do(ctx, machine.InoOf(t.next), machine.OpTidy, &machine.Tidy{ReapPlan: last.ReapPlan}, &t); err != nil {
 			return nil, err
 		}
-		sum.Inodes, sum.More, last.Waiting = sum.Inodes+t.Inodes, sum.More || t.More, last.Waiting || t.waiting
+		sum.Inodes += t.Inodes
+		sum.More = sum.More || t.More
+		last.Waiting = last.Waiting || t.waiting
 	}
 	if !sum.More {
 		var r machine.Reaped

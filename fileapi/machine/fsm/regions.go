@@ -70,12 +70,14 @@ func (c *change) drawBlocks(region machine.Ino, count uint32) (first machine.Ino
 		return r.next - size, c.usable()
 	}
 	if r.successor == 0 {
-		if r.successor, err = c.drawLast(uint64(machine.RegionSize >> machine.BlockBits)); err != nil {
+		r.successor, err = c.drawLast(uint64(machine.RegionSize >> machine.BlockBits))
+		if err != nil {
 			return 0, err
 		}
 		c.putAllocator(region, r)
 	}
-	if first, err = c.drawBlocks(r.successor, count); err == nil && c.layout.Region(first) != r.successor {
+	first, err = c.drawBlocks(r.successor, count)
+	if err == nil && c.layout.Region(first) != r.successor {
 		r.successor = c.layout.Region(first)
 		c.putAllocator(region, r)
 	}
@@ -119,7 +121,8 @@ func applyDivide(_ *machine.Divide, c *change) (machine.Wirer, error) {
 		c.putAllocator(machine.Root, &allocatorRec{next: last + machine.Root})
 	}
 	first := last&^(machine.RegionSize-1) + machine.RegionSize
-	f.block, f.changed = uint64((first+machine.SpreadRegions*machine.RegionSize)>>machine.BlockBits)-1, true
+	f.block = uint64((first+machine.SpreadRegions*machine.RegionSize)>>machine.BlockBits) - 1
+	f.changed = true
 	c.put(machine.ColLayout, machine.Root, nil, &machine.Layout{First: first, Era: c.layout.Era})
 	return nil, nil
 }
@@ -142,7 +145,9 @@ func (c *change) undivide() error {
 	}
 	f, err := c.filesystem()
 	if err == nil {
-		f.block, f.changed, c.layout = uint64(machine.Root>>machine.BlockBits), true, machine.Layout{}
+		f.block = uint64(machine.Root >> machine.BlockBits)
+		f.changed = true
+		c.layout = machine.Layout{}
 		c.delete(machine.ColLayout, machine.Root, nil)
 	}
 	return err

@@ -53,7 +53,8 @@ func (c *change) takeBack(base machine.SnapshotID, p machine.RowPlace) (work int
 		err = c.takeBackInode(p.Ino, old)
 	case machine.ColChunk:
 		var r *chunkRec
-		if r, err = load[chunkRec](c.view, machine.ColChunk, p.Ino, p.Suffix, "chunk row"); r != nil {
+		r, err = load[chunkRec](c.view, machine.ColChunk, p.Ino, p.Suffix, "chunk row")
+		if r != nil {
 			c.data.count(machine.Place{Ino: p.Ino, Chunk: suffix32(p.Suffix)}, r, -1)
 			work += len(r.extents) / machine.FewExtents
 		}

@@ -26,7 +26,8 @@ func applyRelocate(x *machine.Relocate, c *change) (machine.Wirer, error) {
 				return false, nil
 			}
 			if work >= machine.StepCompaction {
-				out.More, out.Next = true, machine.RelocateCursor{Move: at.Move, Place: p}
+				out.More = true
+				out.Next = machine.RelocateCursor{Move: at.Move, Place: p}
 				return true, nil
 			}
 			done[p] = true

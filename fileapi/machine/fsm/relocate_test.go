@@ -23,7 +23,8 @@ func (a *audit) blobIndex() {
 		a.decode(value, &r)
 		for _, b := range r.blobs {
 			key := b.key(p.Ino)
-			if size[key] = int(b.ref.Len); s.Round > 0 && (s.Indexed || p.Compare(s.Next) < 0) {
+			size[key] = int(b.ref.Len)
+			if s.Round > 0 && (s.Indexed || p.Compare(s.Next) < 0) {
 				want[string(key.Home.Key())+string(key.IndexSuffix(p))]++
 			}
 		}
@@ -70,7 +71,8 @@ func (e *env) indexAll() (steps int) {
 	for {
 		s, err := e.c.IndexBlobs(ctx)
 		require.NoError(e.t, err)
-		if steps++; s.Indexed {
+		steps++
+		if s.Indexed {
 			return steps
 		}
 	}

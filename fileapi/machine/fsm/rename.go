@@ -27,7 +27,8 @@ func applyRename(x *machine.Rename, c *change) (machine.Wirer, error) {
 	case to.EntryRec != nil && x.NoReplace:
 		return nil, machine.Refuse(store.KindExists, machine.ReasonExists, "%q in %v", x.ToName, x.ToDir)
 	case to.EntryRec != nil:
-		if other, err = c.inode(to.Ino); err != nil {
+		other, err = c.inode(to.Ino)
+		if err != nil {
 			return nil, err
 		}
 	}

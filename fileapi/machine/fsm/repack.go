@@ -33,7 +33,8 @@ func (*Machine) Movable(rd store.Reader, key []byte, blobs []store.BlobID) ([]st
 
 // Repack implements [store.Repacker].
 func (*Machine) Repack(ctx context.Context, rows store.Rows, o store.Owner, _ store.Class, copies []store.Copy) error {
-	c, home := machine.NewClient(rows, o.NS), machine.InoOf(o.Key)
+	c := machine.NewClient(rows, o.NS)
+	home := machine.InoOf(o.Key)
 	for _, x := range copies {
 		used, err := c.Relocate(ctx, &machine.Relocate{To: x.Placed, Home: home, Moves: []machine.Move{{From: machine.BlobKey{Home: home, Blob: x.Of}, Live: machine.Spans{{At: 0, Len: x.Len}}}}})
 		if err == nil && !used {

@@ -106,7 +106,9 @@ func renewSession(x *machine.Renew, c *change) (*sessionRec, *fsRec, error) {
 		return nil, nil, err
 	}
 	r.rewind(c.at)
-	r.renewed, r.wanted, r.rest = c.at, 0, 0
+	r.renewed = c.at
+	r.wanted = 0
+	r.rest = 0
 	r.announced = max(r.announced, min(x.Announced, c.at))
 	c.putSession(x.Session, r)
 	f, err := c.filesystem()
@@ -199,7 +201,9 @@ func (r *sessionRec) rewind(at store.Time) bool {
 	if r.renewed <= at {
 		return false
 	}
-	r.renewed, r.wanted, r.announced = at, 0, 0
+	r.renewed = at
+	r.wanted = 0
+	r.announced = 0
 	return true
 }
 

@@ -24,7 +24,8 @@ func applyStage(x *machine.Stage, c *change) (machine.Wirer, error) {
 		return nil, err
 	}
 	n.Links = 0
-	n.Flags, n.Plain = n.Flags|machine.FlagStage|machine.FlagXattr, false
+	n.Flags = n.Flags | machine.FlagStage | machine.FlagXattr
+	n.Plain = false
 	c.charge(machine.Root, 0, 1)
 	c.chargeUser(n.UID, 0, 1)
 	c.put(machine.ColXattr, n.Ino, []byte(xattrNote), &machine.ValueRec{Value: x.Note})
@@ -73,7 +74,8 @@ func (c *change) clear(d *inode) error {
 			return err
 		}
 		var n *inode
-		if n, err = c.inode(p.Ino); err == nil {
+		n, err = c.inode(p.Ino)
+		if err == nil {
 			err = c.leave(p)
 		}
 		if err == nil {
@@ -86,10 +88,13 @@ func (c *change) clear(d *inode) error {
 }
 
 func readStages(x *machine.AskStages, v view) (machine.Wirer, error) {
-	out, seen, size := &machine.Stages{}, 0, 0
+	out := &machine.Stages{}
+	seen := 0
+	size := 0
 	err := v.eachIndexed(machine.ColOrphan, x.From.Row(), func(suffix, _ []byte) (bool, error) {
 		id := machine.StageID{End: store.Time(suffix64(suffix, 0)), Dir: machine.InoOf(suffix[8:])}
-		if seen++; len(out.List) == int(x.Max) || seen > machine.StepPaths || size > machine.PageBytes {
+		seen++
+		if len(out.List) == int(x.Max) || seen > machine.StepPaths || size > machine.PageBytes {
 			out.Next = &id
 			return true, nil
 		}

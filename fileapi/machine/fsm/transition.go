@@ -16,7 +16,9 @@ func applyPass(x *machine.Pass, c *change) (machine.Wirer, error) {
 	l.Worker, l.At = x.Worker, c.at
 	switch {
 	case l.Next == 0:
-		l.Next, l.Counted, l.Trouble = machine.Root, machine.Tiers{}, ""
+		l.Next = machine.Root
+		l.Counted = machine.Tiers{}
+		l.Trouble = ""
 	case x.From == l.Next:
 		for i := range l.Counted {
 			l.Counted[i] += x.Counted[i]

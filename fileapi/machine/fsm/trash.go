@@ -122,7 +122,8 @@ func (c *change) emptyTrash() (some bool, err error) {
 	}
 	over, work := t.expired(c.at), 0
 	err = c.eachIndexedHere(machine.ColTrash, nil, func(suffix, _ []byte) (bool, error) {
-		at, n := store.Time(suffix64(suffix, 0)), machine.InoOf(suffix[8:])
+		at := store.Time(suffix64(suffix, 0))
+		n := machine.InoOf(suffix[8:])
 		if work++; at >= over || work > stepHeld {
 			return true, nil
 		}

@@ -27,7 +27,8 @@ func applyWrite(x *machine.Write, c *change) (machine.Wirer, error) {
 		if i == 0 {
 			out.Off = off
 		}
-		if end, err = laySlice(x, c, n, s, off); err != nil {
+		end, err = laySlice(x, c, n, s, off)
+		if err != nil {
 			return nil, err
 		}
 		n.Size = max(n.Size, end)

@@ -57,7 +57,8 @@ func (d *Disk) fail(cause error) error {
 	e := &store.Error{Op: "write to disk", Kind: store.KindUnavailable, Reason: ReasonFailed, Err: cause, Hint: reopenHint}
 	blameless := diskfs.Full(cause) || diskfs.Transient(cause)
 	if blameless {
-		e.Reason, e.Hint = ReasonSuspended, "the disk is intact, and takes writes again by itself once the cause is gone"
+		e.Reason = ReasonSuspended
+		e.Hint = "the disk is intact, and takes writes again by itself once the cause is gone"
 	}
 	if !d.failed.CompareAndSwap(nil, new(error(e))) {
 		return d.Failed()

@@ -131,7 +131,8 @@ func (fs *indexFS) create(name string, open func() (vfs.File, error)) (vfs.File,
 	}
 	log := &logFile{x: fs.x}
 	log.do(func() (err error) {
-		if log.File, err = tryFor(fs, open); err != nil {
+		log.File, err = tryFor(fs, open)
+		if err != nil {
 			log.File = nil
 		}
 		return err

@@ -57,7 +57,8 @@ func (h *Holder) Scrub(ctx context.Context, read func(n int64), found func(Range
 func (h *Holder) locate(rest Range) (s *segment, part Range, r run) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if s, part = h.segments[rest.id], rest; s == nil {
+	s, part = h.segments[rest.id], rest
+	if s == nil {
 		return nil, part, r
 	}
 	i, exact := s.runAt(rest.From)

@@ -21,7 +21,8 @@ func TestLackOfDescriptorsFailsOnlyTheCall(t *testing.T) {
 				if o != op {
 					return nil
 				}
-				if calls++; calls == skip+1 {
+				calls++
+				if calls == skip+1 {
 					return unix.EMFILE
 				}
 				return nil

@@ -36,8 +36,11 @@ func (s *statement) translate(note func(string)) bool {
 		if len(s.Action) == 0 {
 			return false
 		}
-	} else if s.NotAction = actions(s.NotAction, !deny, func(string) {}); len(s.NotAction) == 0 {
-		s.Action = list[string]{"s3:*"}
+	} else {
+		s.NotAction = actions(s.NotAction, !deny, func(string) {})
+		if len(s.NotAction) == 0 {
+			s.Action = list[string]{"s3:*"}
+		}
 	}
 	return s.translateResources(deny, note) && s.translateConditions(deny, note)
 }
@@ -131,7 +134,8 @@ func conditionKey(key string) (string, bool) {
 
 func (s *statement) translateResources(deny bool, note func(string)) bool {
 	if len(s.NotResource) > 0 {
-		if s.NotResource = resources(s.NotResource, !deny, note); !deny && s.NotAction != nil {
+		s.NotResource = resources(s.NotResource, !deny, note)
+		if !deny && s.NotAction != nil {
 			note("a statement that allows by both NotAction and NotResource is left out, because it would reach beyond S3")
 			return false
 		}

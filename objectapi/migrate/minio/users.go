@@ -157,7 +157,8 @@ func (t *translation) addGroups() (groupsOf map[string][]string) {
 func (t *translation) serviceKeys() map[string][]client.ImportedKey {
 	keysOf := map[string][]client.ImportedKey{}
 	for _, id := range sortedKeys(t.serviceAccounts) {
-		s, note := t.serviceAccounts[id], func(problem string) { t.Omit("service account "+id, problem) }
+		s := t.serviceAccounts[id]
+		note := func(problem string) { t.Omit("service account "+id, problem) }
 		k := client.ImportedKey{ID: id, Secret: s.SecretKey, Inactive: s.Status != "on" && s.Status != "enabled"}
 		if s.Expiration.Unix() > 0 {
 			k.Expires = s.Expiration

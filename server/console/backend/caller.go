@@ -128,11 +128,13 @@ func (c *Caller) sendJSON(ctx context.Context, service, route, target string, in
 	}
 	var body []byte
 	if input != nil {
-		if body, err = json.Marshal(input); err != nil {
+		body, err = json.Marshal(input)
+		if err != nil {
 			return err
 		}
 	}
-	if body, err = c.send(ctx, service, route, header, body); err != nil || result == nil {
+	body, err = c.send(ctx, service, route, header, body)
+	if err != nil || result == nil {
 		return err
 	}
 	return json.Unmarshal(body, result)
@@ -156,7 +158,8 @@ func (c *Caller) send(ctx context.Context, service, route string, header http.He
 		return nil, err
 	}
 	defer resp.Body.Close()
-	if body, err = io.ReadAll(resp.Body); err != nil || resp.StatusCode < 300 {
+	body, err = io.ReadAll(resp.Body)
+	if err != nil || resp.StatusCode < 300 {
 		return body, err
 	}
 	return nil, refusal(resp, body)

@@ -52,7 +52,8 @@ func (e EFSFilesystems) ListFilesystems(ctx context.Context) (all []client.Files
 		for _, x := range page.FileSystems {
 			all = append(all, x.filesystem())
 		}
-		if query = "?Marker=" + url.QueryEscape(page.NextMarker); err != nil || page.NextMarker == "" {
+		query = "?Marker=" + url.QueryEscape(page.NextMarker)
+		if err != nil || page.NextMarker == "" {
 			return all, err
 		}
 	}

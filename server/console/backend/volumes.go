@@ -110,7 +110,8 @@ func (e EC2Volumes) list(ctx context.Context, action string, params Params) (vol
 		for _, x := range page.Snapshots {
 			snapshots = append(snapshots, x.snapshot())
 		}
-		if params["NextToken"] = page.Next; page.Next == "" {
+		params["NextToken"] = page.Next
+		if page.Next == "" {
 			return volumes, snapshots, nil
 		}
 	}
@@ -167,7 +168,8 @@ func (e EC2Volumes) CreateVolume(ctx context.Context, req client.CreateVolumeReq
 	if err != nil {
 		return nil, err
 	}
-	if params["AvailabilityZone"], params["SnapshotId"] = zone, req.From; req.Encrypted {
+	params["AvailabilityZone"], params["SnapshotId"] = zone, req.From
+	if req.Encrypted {
 		params["Encrypted"], params["KmsKeyId"] = "true", req.Key
 	}
 	var created ec2Volume

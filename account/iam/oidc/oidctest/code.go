@@ -23,7 +23,8 @@ func (i *Issuer) Authorize(request, subject string, claims map[string]any) (stri
 	if !ours || err != nil || q.Get("response_type") != "code" || q.Get("code_challenge_method") != "S256" || !strings.Contains(q.Get("scope"), "openid") {
 		return "", fmt.Errorf("not an authorization request with PKCE: %q", request)
 	}
-	all, code := map[string]any{"aud": q.Get("client_id"), "nonce": q.Get("nonce")}, rand.Text()
+	all := map[string]any{"aud": q.Get("client_id"), "nonce": q.Get("nonce")}
+	code := rand.Text()
 	maps.Copy(all, claims)
 	i.grants.Store(code, grant{q.Get("code_challenge"), q.Get("redirect_uri"), i.Token(subject, all)})
 	return q.Get("redirect_uri") + "?" + url.Values{"code": {code}, "state": {q.Get("state")}}.Encode(), nil
