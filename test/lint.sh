@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs staticcheck on the Go files that were added after the first release, tests included.
+# Runs staticcheck and tools/ifassign on the Go files that were added after the first release, tests included.
 # Files that the release already had are not checked, even if they were moved or changed.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -24,6 +24,15 @@ trap 'rm -r "$tmp"' EXIT
 	$1 ~ /^R/ && $2 in added { delete added[$2]; added[$3] }
 	END { for (file in added) print file }' | sort >"$tmp/files"
 
+# A line that the release had is exempt here too, because splitting a file moves it into a new one.
+git grep -h 'if .*;' "$release" -- '*.go' | tr -d '\t' >"$tmp/released"
+go test -C test/tools ./ifassign
+go build -C test/tools -o "$tmp/ifassign" ./ifassign
+xargs "$tmp/ifassign" <"$tmp/files" | while IFS=: read -r file line; do
+	code=$(sed -n "${line}p" "$file" | tr -d '\t')
+	grep -qxF -e "$code" "$tmp/released" || echo "$file:$line: assignment in an if header; give it a line of its own"
+done | tee "$tmp/assignments"
+
 staticcheck=$(go tool -C test/tools -n staticcheck)
 # lint DIR checks the packages that the listed files on its input belong to.
 lint() (
@@ -43,3 +52,4 @@ lint() (
 sed '\|^test/tools/|d; \|^deploy/dist/|d' "$tmp/files" | lint ./
 sed -n 's|^test/tools/||p' "$tmp/files" | lint ./test/tools/
 sed -n 's|^deploy/dist/||p' "$tmp/files" | lint ./deploy/dist/
+[ ! -s "$tmp/assignments" ]
