@@ -16,6 +16,7 @@ type backlog struct {
 	unknown []uint32 // the groups whose backlog is not known in full
 	// summaries are from leaders of 0.2.0, which name the disks that lack shards but not the blobs.
 	summaries []*pb.OwedReport
+	lacking   idSet[placement.DiskID] // the disks that they name
 
 	damaged      map[placement.PGID]uint16 // a bit for each slot with a bad shard
 	damagedDisks map[placement.DiskID]bool // of nodes of 0.2.0, which do not name the slots
@@ -66,6 +67,11 @@ func (f *Facts) addBacklog(b *backlog, g *pb.GroupRow) {
 		b.unknown = append(b.unknown, g.Id)
 	case r.Backlog == nil:
 		b.summaries = append(b.summaries, r.Owed)
+		for d, shards := range r.Owed.DebtsByDisk {
+			if shards > 0 {
+				b.lacking.add(placement.DiskID(d))
+			}
+		}
 	}
 }
 
@@ -73,7 +79,8 @@ func (f *Facts) addBacklog(b *backlog, g *pb.GroupRow) {
 // has every acknowledged command: it leads in the newest term, or has committed all that any
 // member of a read quorum has in its log.
 func (f *Facts) backlogSource(g *pb.GroupRow) (best *pb.ReplicaReport, current bool) {
-	voters := f.Voters(g)
+	_, leader := f.Leader(g.Id)
+	voters := f.votersUnder(leader, g)
 	var term, last uint64
 	quorum := 0
 	for _, node := range voters {
@@ -88,7 +95,7 @@ func (f *Facts) backlogSource(g *pb.GroupRow) (best *pb.ReplicaReport, current b
 			best = r
 		}
 	}
-	if _, leader := f.Leader(g.Id); leader != nil {
+	if leader != nil {
 		return leader, leader.Term >= term
 	}
 	return best, best != nil && quorum >= placement.ReadQuorum(len(voters)) && max(best.Commit, best.Applied) >= last
@@ -108,14 +115,14 @@ func (b *backlog) uncomparedIn(pg *placement.PG) uint16 {
 }
 
 // unlistedIn returns the slots of a placement group that blobs may lack without being listed.
-func (b *backlog) unlistedIn(pg *placement.PG) (slots uint16) {
+func (b *backlog) unlistedIn(pg *placement.PG) uint16 {
 	if len(b.unknown) > 0 {
 		return slotsOn(pg, func(placement.DiskID) bool { return true })
 	}
-	for _, s := range b.summaries {
-		slots |= slotsOn(pg, func(d placement.DiskID) bool { return s.DebtsByDisk[uint32(d)] > 0 })
+	if len(b.summaries) == 0 {
+		return 0
 	}
-	return slots
+	return slotsOn(pg, b.lacking.has)
 }
 
 // missingIn returns the slots that blobs lack. An entry from before a re-encoding can name more
