@@ -113,7 +113,22 @@ func (c *comparer) compareWithMetadata(ctx context.Context, groups map[placement
 			failed = errGroupChanged
 			return
 		}
-		failed = c.disk.MarkMissing(disk.ShardID{Blob: blob, Index: pg.Encoding.Index(slices.Index(pg.Holders, c.id))})
+		failed = c.markReferenced(ctx, disk.ShardID{Blob: blob, Index: pg.Encoding.Index(slices.Index(pg.Holders, c.id))})
 	})
 	return cmp.Or(err, failed)
+}
+
+// markReferenced marks a shard of a referenced blob if the disk lacks it. A tombstone is overruled:
+// it is from a deletion that a restore or recovery has discarded.
+func (c *comparer) markReferenced(ctx context.Context, id disk.ShardID) error {
+	states, err := c.disk.Has(ctx, []disk.ShardID{id})
+	if err != nil || states[0] == disk.Present {
+		return err
+	}
+	if states[0] == disk.Deleted {
+		if err := c.disk.DropTombstone(ctx, id.Blob); err != nil {
+			return err
+		}
+	}
+	return c.disk.MarkMissing(id)
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -192,4 +193,19 @@ func TestOnlyCopyIsComparedWithTheMetadata(t *testing.T) {
 		return len(disks) == 1 && disks[0].Bad > 0
 	})
 	c.await(needsPeer)
+}
+
+func TestOnlyCopyOverrulesATombstone(t *testing.T) {
+	t.Parallel()
+	c := startWithBucket(t, testcluster.Options{Zones: 2, Nodes: 1, Machines: objects})
+	blob := c.object("k", 1<<20)
+	c.Stop("b1")
+	id, _ := diskOf(c.Cluster, "a1")
+	c.deleteAt(blob, slices.Index(c.group(blob).Holders, id))
+	c.Stop("a1")
+	c.Restart("a1")
+	c.await(func() bool {
+		disks := factsOf(c.Cluster).ReportOf(uint32(c.Node("a1").ID())).GetDisks()
+		return len(disks) == 1 && disks[0].Bad > 0
+	})
 }
