@@ -23,25 +23,35 @@ type idleCost struct{ cpu, packets float64 }
 // manyIdle compares a cluster with many idle resources with the same cluster before it had them.
 func manyIdle(ctx context.Context, s *system) ([]float64, error) {
 	empty, err := prepare(s, "idle", func() (idleCost, error) {
-		// The first minute has the end of the cluster's start.
-		_, err1 := idleMinute(ctx, s)
+		err1 := retry.Sleep(ctx, 20*time.Second) // the cluster has only just formed
 		empty, err2 := idleMinute(ctx, s)
-		return empty, errors.Join(err1, err2, createIdle(ctx, s), awaitFirstChecks(ctx, s))
+		log.Printf("idle-resources: %+v a minute when empty", empty)
+		if err := errors.Join(err1, err2, createIdle(ctx, s)); err != nil {
+			return empty, err
+		}
+		return empty, awaitFirstChecks(ctx, s)
 	})
 	if err != nil {
 		return nil, err
 	}
 	full, err := idleMinute(ctx, s)
-	log.Printf("idle-resources: %+v a minute, and %+v when empty", full, empty)
+	log.Printf("idle-resources: %+v a minute", full)
 	return []float64{full.cpu / empty.cpu, full.packets / empty.packets}, err
 }
 
 func createIdle(ctx context.Context, s *system) error {
 	return work{Clients: 64, Ops: idleResources, Do: func(ctx context.Context, i int) error {
 		name := fmt.Sprint("idle-", i)
-		_, err1 := s.admin.CreateFilesystem(ctx, client.CreateFilesystemRequest{Name: name})
-		_, err2 := s.admin.CreateVolume(ctx, client.CreateVolumeRequest{Name: name, SizeGiB: 1})
-		return errors.Join(err1, err2, s.s3.CreateBucket(ctx, name))
+		return await(ctx, func() error { // an election may interrupt it
+			_, err := s.admin.CreateVolume(ctx, client.CreateVolumeRequest{Name: name, SizeGiB: 1, Token: name})
+			if err == nil || client.IsKind(err, client.KindExists) {
+				_, err = s.admin.CreateFilesystem(ctx, client.CreateFilesystemRequest{Name: name})
+			}
+			if err == nil || client.IsKind(err, client.KindExists) {
+				err = s.s3.CreateBucket(ctx, name)
+			}
+			return err
+		})
 	}}.Run(ctx)
 }
 
