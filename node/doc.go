@@ -8,12 +8,12 @@
 // [Node] starts and stops these types. Each has its own state; they share a member, which is the
 // configuration, the identity and the way to the root group.
 //
-//	identityStore  changes DIR/node.json                         identity_store.go
-//	identityGuard  detects clones and old images                 identity_guard.go, handshake.go, checkpoint.go
-//	diskSet        opens, watches and registers the data disks   disks.go, disk_*.go
-//	metaMirror     mirrors the metadata of a sole voter          mirroring.go, mirror_*.go
-//	certificates   signs, renews and rotates                     ca.go, renew*.go
-//	joining        issues tokens and admits nodes                join*.go
+//   - identityStore changes DIR/node.json (identity_store.go).
+//   - identityGuard detects clones and old images (identity_guard.go, handshake.go, checkpoint.go).
+//   - diskSet opens, watches and registers the data disks (disks.go, disk_*.go).
+//   - metaMirror mirrors the metadata of a sole voter (mirroring.go, mirror_*.go).
+//   - certificates signs, renews and rotates (ca.go, renew*.go).
+//   - joining issues tokens and admits nodes (join*.go).
 //
 // # Life
 //
