@@ -15,6 +15,12 @@ const (
 	maxBackoff = time.Minute
 )
 
+// See [Job.AtOnce].
+const (
+	longRun   = time.Minute
+	maxGrowth = 4
+)
+
 // queue is the [store.Worker] of one job.
 type queue struct {
 	s      *Scheduler
@@ -25,6 +31,7 @@ type queue struct {
 	tasks   map[uint64]*task
 	ready   []*task // due, in order
 	running int
+	long    map[*task]bool // those that have been running for longRun
 }
 
 // task is the job of one resource. It is idle, waits for its timer, is ready, or runs.
@@ -171,13 +178,31 @@ func (q *queue) scheduleLocked(t *task, wait time.Duration, reason string) {
 
 // dispatchLocked starts as many of the ready tasks as the job allows.
 func (q *queue) dispatchLocked() {
-	for len(q.ready) > 0 && (q.job.AtOnce == 0 || q.running < q.job.AtOnce) && q.s.life.Err() == nil {
+	for len(q.ready) > 0 && q.hasRoomLocked() && q.s.life.Err() == nil {
 		t := q.ready[0]
 		q.ready = q.ready[1:]
 		t.ready = false
 		if !t.dropped {
 			q.startLocked(t)
 		}
+	}
+}
+
+func (q *queue) hasRoomLocked() bool {
+	limit := q.job.AtOnce
+	if limit > 1 {
+		limit = min(limit+len(q.long), maxGrowth*limit)
+	}
+	return limit == 0 || q.running < limit
+}
+
+// noteLong makes room for another run, unless the task's run has ended meanwhile.
+func (q *queue) noteLong(t *task) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if t.cancel != nil && time.Since(t.started) >= longRun {
+		q.long[t] = true
+		q.dispatchLocked()
 	}
 }
 
@@ -195,6 +220,8 @@ func (q *queue) startLocked(t *task) {
 	q.running++
 	q.s.running.Go(func() {
 		defer cancel()
+		timer := time.AfterFunc(longRun, func() { q.noteLong(t) })
+		defer timer.Stop()
 		next, err := q.job.Run(ctx, run)
 		if ctx.Err() != nil {
 			next = Again
@@ -213,6 +240,7 @@ func (q *queue) finish(t *task, run *Run, next Next, err error) {
 	defer q.mu.Unlock()
 	defer q.dispatchLocked()
 	q.running--
+	delete(q.long, t)
 	t.cancel = nil
 	t.woken = nil
 	t.memo = run.Memo

@@ -153,6 +153,19 @@ func TestADeletionCancelsARunAndFreesItsPlace(t *testing.T) {
 	})
 }
 
+func TestLongRunsMakeRoomForOthers(t *testing.T) {
+	simulate(t, func(t *testing.T, e *env) {
+		e.add(Job{AtOnce: 2}, func(ctx context.Context) (Next, error) { return Idle, retry.Sleep(ctx, time.Hour) })
+		for i := range 9 {
+			e.create(fmt.Sprint("other", i))
+		}
+		require.Equal(t, 2, e.runsAfter(time.Second))
+		require.Equal(t, 4, e.runsAfter(longRun))
+		require.Equal(t, 8, e.runsAfter(30*time.Minute))
+		require.Equal(t, 10, e.runsAfter(time.Hour))
+	})
+}
+
 func TestAReassignedJobWaitsForItsCancelledRun(t *testing.T) {
 	simulate(t, func(t *testing.T, e *env) {
 		e.add(Job{}, func(context.Context) (Next, error) {
