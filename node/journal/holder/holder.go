@@ -219,7 +219,7 @@ func (h *Holder) createFile(num uint32, frees bool) (*file, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create %s: %w", fileName(num), err)
 	}
-	if err := raw.Allocate(0, h.o.FileBytes); diskfs.Full(err) { // without it the writes take the space
+	if err := raw.Allocate(0, h.preallocation(frees)); diskfs.Full(err) { // without it the writes take the space
 		return nil, errors.Join(noSpace(err), raw.Close(), fs.Remove(fileName(num)))
 	}
 	// Other disks on this filesystem may have counted on the same room. Room asks for twice its
@@ -234,6 +234,15 @@ func (h *Holder) createFile(num uint32, frees bool) (*file, error) {
 	defer h.mu.Unlock()
 	h.files[num] = f
 	return f, nil
+}
+
+// preallocation returns how much of a new file is allocated at once. A fence or a drop on a full disk takes
+// only a part: a whole file could use up the reserve that volumes need in order to delete.
+func (h *Holder) preallocation(frees bool) int64 {
+	if frees && h.disk.Room(h.o.FileBytes, false) != nil {
+		return h.o.FileBytes / 32
+	}
+	return h.o.FileBytes
 }
 
 // unavailable is the error of a call that met a [diskfs.Transient] error, and may be repeated.
