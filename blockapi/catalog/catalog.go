@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/internal/namescan"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -22,24 +23,10 @@ func New(s store.Store) *Catalog {
 // pageSize is how many entries are asked for at a time.
 const pageSize = 1000
 
-// each calls f for the entries of a kind that an owner has ("": anyone), behind
-// a name, until f says stop.
-func (c *Catalog) each(ctx context.Context, kind store.NameKind, owner, after string, f func(store.Name) (stop bool, err error)) error {
-	for {
-		page, err := c.names.ListNames(ctx, kind, owner, after, pageSize)
-		if err != nil {
-			return err
-		}
-		for _, n := range page {
-			if stop, err := f(n); err != nil || stop {
-				return err
-			}
-			after = n.Name
-		}
-		if len(page) < pageSize {
-			return nil
-		}
-	}
+// each calls f for the entries of a kind that an owner has ("": anyone), and whose names
+// continue a prefix.
+func (c *Catalog) each(ctx context.Context, kind store.NameKind, owner, prefix string, f func(store.Name) error) error {
+	return namescan.Each(ctx, c.names, namescan.Query{Kind: kind, Owner: owner, After: prefix, While: prefix, Page: pageSize}, f)
 }
 
 // lost reports whether an entry that was to be changed is not what it was any

@@ -33,17 +33,13 @@ func (c *Catalog) Admit(ctx context.Context, family store.NS, user string) error
 
 // guests calls f for the guests of families, one user's or all ("").
 func (c *Catalog) guests(ctx context.Context, user string, f func(family store.NS, n store.Name) error) error {
-	return c.each(ctx, store.NameBlock, user, guestPrefix, func(n store.Name) (stop bool, err error) {
-		rest, ok := strings.CutPrefix(n.Name, guestPrefix)
-		if !ok {
-			return true, nil
-		}
-		digits, _, _ := strings.Cut(rest, "/")
+	return c.each(ctx, store.NameBlock, user, guestPrefix, func(n store.Name) error {
+		digits, _, _ := strings.Cut(strings.TrimPrefix(n.Name, guestPrefix), "/")
 		id, err := strconv.ParseUint(digits, 16, 62)
 		if err != nil {
-			return false, &store.Error{Op: "read guest", Kind: store.KindCorrupt, Resource: n.Name, Err: err}
+			return &store.Error{Op: "read guest", Kind: store.KindCorrupt, Resource: n.Name, Err: err}
 		}
-		return false, f(store.MakeNS(store.KindBlock, id), n)
+		return f(store.MakeNS(store.KindBlock, id), n)
 	})
 }
 
@@ -56,8 +52,8 @@ func (c *Catalog) Families(ctx context.Context, user string, shared bool) ([]sto
 		all = append(all, ns)
 		return nil
 	}
-	err := c.each(ctx, store.NameVolume, user, "", func(n store.Name) (bool, error) {
-		return false, add(familyOf(n).NS, n)
+	err := c.each(ctx, store.NameVolume, user, "", func(n store.Name) error {
+		return add(familyOf(n).NS, n)
 	})
 	if err == nil && user != "" {
 		err = c.guests(ctx, user, add)

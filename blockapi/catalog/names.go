@@ -117,10 +117,10 @@ func (c *Catalog) release(ctx context.Context, n store.Name) (freed bool, err er
 // Names returns what an owner's volumes are called ("": everyone's).
 func (c *Catalog) Names(ctx context.Context, owner string) (map[VolumeID]string, error) {
 	names := make(map[VolumeID]string)
-	err := c.each(ctx, store.NameExport, owner, "", func(n store.Name) (bool, error) {
+	err := c.each(ctx, store.NameExport, owner, "", func(n store.Name) error {
 		id, err := decodeExport(n)
 		names[id] = n.Name
-		return false, err
+		return err
 	})
 	return names, err
 }

@@ -2,7 +2,6 @@ package catalog
 
 import (
 	"context"
-	"strings"
 
 	"github.com/cairn-storage/cairn/store"
 )
@@ -69,12 +68,9 @@ func (c *Catalog) DropNote(ctx context.Context, n Note) error {
 
 // Notes returns an owner's notes ("": everyone's) whose names begin with a prefix.
 func (c *Catalog) Notes(ctx context.Context, owner, prefix string) (list []Note, err error) {
-	err = c.each(ctx, store.NameBlock, owner, prefix, func(n store.Name) (stop bool, err error) {
-		if !strings.HasPrefix(n.Name, prefix) {
-			return true, nil
-		}
+	err = c.each(ctx, store.NameBlock, owner, prefix, func(n store.Name) error {
 		list = append(list, noteOf(n))
-		return false, nil
+		return nil
 	})
 	return list, err
 }

@@ -92,9 +92,9 @@ func (c *Catalog) tidyGuests(ctx context.Context) error {
 	if err != nil || len(guests) == 0 {
 		return err
 	}
-	err = c.each(ctx, store.NameVolume, "", "", func(n store.Name) (bool, error) {
+	err = c.each(ctx, store.NameVolume, "", "", func(n store.Name) error {
 		delete(guests, n.NS())
-		return false, nil
+		return nil
 	})
 	if err != nil {
 		return err

@@ -13,6 +13,7 @@ import (
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/internal/namescan"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -170,17 +171,15 @@ func (c *Catalog) Find(ctx context.Context, nameOrID string) (*Filesystem, error
 	if err != nil || len(digits) != 17 {
 		return nil, unknown(nameOrID)
 	}
-	var found *Filesystem
-	err = c.each(ctx, "", func(f *Filesystem) (stop bool) {
-		if f.NS.ID() == id {
-			found = f
+	for n, err := range namescan.All(ctx, c.store, namescan.Query{Kind: store.NameFilesystem, Page: pageSize}) {
+		if err != nil {
+			return nil, err
 		}
-		return found != nil
-	})
-	if err == nil && found == nil {
-		err = unknown(nameOrID)
+		if f := filesystemOf(n); f.NS.ID() == id {
+			return f, nil
+		}
 	}
-	return found, err
+	return nil, unknown(nameOrID)
 }
 
 func unknown(nameOrID string) error {
@@ -191,30 +190,13 @@ func unknown(nameOrID string) error {
 
 // List returns an owner's filesystems ("": everyone's) in the order of their names.
 func (c *Catalog) List(ctx context.Context, owner string) (all []*Filesystem, err error) {
-	err = c.each(ctx, owner, func(f *Filesystem) bool {
-		all = append(all, f)
-		return false
+	q := namescan.Query{Kind: store.NameFilesystem, Owner: owner, Page: pageSize}
+	err = namescan.Each(ctx, c.store, q, func(n store.Name) error {
+		all = append(all, filesystemOf(n))
+		return nil
 	})
 	return all, err
 }
 
 // pageSize is how many entries are asked for at a time.
 const pageSize = 1000
-
-func (c *Catalog) each(ctx context.Context, owner string, f func(*Filesystem) (stop bool)) error {
-	for after := ""; ; {
-		page, err := c.store.ListNames(ctx, store.NameFilesystem, owner, after, pageSize)
-		if err != nil {
-			return err
-		}
-		for _, n := range page {
-			if f(filesystemOf(n)) {
-				return nil
-			}
-			after = n.Name
-		}
-		if len(page) < pageSize {
-			return nil
-		}
-	}
-}
