@@ -34,21 +34,9 @@ func (s *Service) Volumes(ctx context.Context, who string, state machine.VolumeS
 
 // eachVolume calls f for the volumes of a family behind one, whatever their state.
 func (s *Service) eachVolume(ctx context.Context, ns store.NS, after machine.Branch, f func(*Volume) error) error {
-	for {
-		p, err := s.families.Volumes(ctx, ns, after, machine.MaxPage)
-		if err != nil {
-			return err
-		}
-		for _, v := range p.Volumes {
-			after = v.Branch
-			if err := f(&Volume{catalog.VolumeID{Family: ns, Branch: v.Branch}, v}); err != nil {
-				return err
-			}
-		}
-		if !p.More {
-			return nil
-		}
-	}
+	return s.families.EachVolume(ctx, ns, after, func(v *machine.Volume) error {
+		return f(&Volume{catalog.VolumeID{Family: ns, Branch: v.Branch}, *v})
+	})
 }
 
 // Snapshots lists the snapshots that a user owns, with shared also those that he may

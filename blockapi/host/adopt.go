@@ -87,7 +87,7 @@ func (h *Host) adoptAll(ctx context.Context, t *trouble) error {
 	families, err := h.cfg.Catalog.Families(ctx, "", false)
 	errs := []error{err}
 	for _, ns := range families {
-		err := h.eachVolume(ctx, ns, func(v *machine.Volume) error {
+		err := h.rows.EachVolume(ctx, ns, 0, func(v *machine.Volume) error {
 			if v.Epoch == 0 {
 				return nil
 			}

@@ -73,7 +73,7 @@ func (h *Host) tidyFamily(ctx context.Context, ns store.NS) (next schedule.Next,
 		return next, err
 	}
 	flattened, owned := 0, false
-	err = h.eachVolume(ctx, ns, func(v *machine.Volume) error {
+	err = h.rows.EachVolume(ctx, ns, 0, func(v *machine.Volume) error {
 		unadopted := h.adopt(ctx, catalog.VolumeID{Family: ns, Branch: v.Branch}, nil)
 		if !errors.Is(unadopted, errJournalsKept) {
 			h.later(unadopted)
@@ -118,24 +118,6 @@ func (h *Host) steps(ctx context.Context, step func() (*machine.Progress, error)
 		}
 		if err := ctx.Err(); err != nil {
 			return blobs, err
-		}
-	}
-}
-
-func (h *Host) eachVolume(ctx context.Context, ns store.NS, f func(*machine.Volume) error) error {
-	for after := machine.Branch(0); ; {
-		p, err := h.rows.Volumes(ctx, ns, after, machine.MaxPage)
-		if err != nil {
-			return err
-		}
-		for i := range p.Volumes {
-			after = p.Volumes[i].Branch
-			if err := f(&p.Volumes[i]); err != nil {
-				return err
-			}
-		}
-		if !p.More {
-			return nil
 		}
 	}
 }

@@ -147,6 +147,25 @@ func (c *Client) Volumes(ctx context.Context, family store.NS, after Branch, max
 	return &p, c.ask(ctx, family, queryVolumes, &askVolumes{after, uint32(max)}, &p)
 }
 
+// EachVolume calls f for the volumes of a family behind one, whatever their state.
+func (c *Client) EachVolume(ctx context.Context, family store.NS, after Branch, f func(*Volume) error) error {
+	for {
+		p, err := c.Volumes(ctx, family, after, MaxPage)
+		if err != nil {
+			return err
+		}
+		for i := range p.Volumes {
+			after = p.Volumes[i].Branch
+			if err := f(&p.Volumes[i]); err != nil {
+				return err
+			}
+		}
+		if !p.More {
+			return nil
+		}
+	}
+}
+
 func checkPage(n int) error {
 	if n < 0 || n > MaxPage {
 		return refuse(store.KindInvalid, ReasonPage, "a page has 0 to 1,000 entries", "%d", n)
