@@ -50,7 +50,7 @@ type branchRec struct {
 	mapped    uint64 // pages of the head that are not zeroes
 	stored    uint64 // stretches of this branch, see liveRec
 	snapshots uint32 // that are not deleted
-	pending   []pending
+	pending   []Pending
 	flatten   uint32 // chunks below are independent of the parent
 	// wait is how long a snapshot that is being filled waits for its next block, in
 	// minutes; 0: the longest. It waits until lease.
@@ -63,12 +63,6 @@ type branchRec struct {
 func (r *branchRec) needsV3() bool { return r.reverted != 0 }
 
 func (r *branchRec) newer() bool { return r.wait > 0 }
-
-// pending is a snapshot that waits until the journal up to its LSN is flushed.
-type pending struct {
-	snapshot SnapshotID
-	lsn      LSN
-}
 
 func (r *branchRec) wire(c *wire.Coder) {
 	wire.Enum(c, &r.state, VolumeCreating)
@@ -84,9 +78,9 @@ func (r *branchRec) wire(c *wire.Coder) {
 	wire.U64(c, &r.mapped)
 	wire.U64(c, &r.stored)
 	wire.U32(c, &r.snapshots)
-	wire.List(c, &r.pending, MaxPending, func(p *pending) {
-		wire.U32(c, &p.snapshot)
-		wire.U64(c, &p.lsn)
+	wire.List(c, &r.pending, MaxPending, func(p *Pending) {
+		wire.U32(c, &p.Snapshot)
+		wire.U64(c, &p.LSN)
 	})
 	wire.U32(c, &r.flatten)
 	if c.Format >= formatV2 {

@@ -115,7 +115,7 @@ func (c *change) dropSnapshot(s *Snapshot) error {
 	if r.state == VolumeFilling {
 		return c.dropFilling(s.Branch, r)
 	}
-	r.pending = slices.DeleteFunc(r.pending, func(p pending) bool { return p.snapshot == s.ID })
+	r.pending = slices.DeleteFunc(r.pending, func(p Pending) bool { return p.Snapshot == s.ID })
 	c.putBranch(s.Branch, r)
 	return nil
 }

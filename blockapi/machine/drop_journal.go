@@ -41,7 +41,7 @@ func (x *DropJournal) apply(c *change) (wirer, error) {
 	r.sealed = r.flushed
 	c.putBranch(x.Branch, r)
 	for _, p := range r.pending {
-		s, err := c.snapshot(p.snapshot)
+		s, err := c.snapshot(p.Snapshot)
 		if err != nil {
 			return nil, err
 		}

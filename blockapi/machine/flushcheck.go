@@ -16,8 +16,8 @@ func (c *change) flushing(f *Flush) (*branchRec, error) {
 	switch {
 	case f.From != r.flushed || f.Upto < f.From:
 		return nil, refuse(store.KindPrecondition, ReasonGap, "read the volume again", "%v LSN %d to %d, flushed is %d", f.Branch, f.From, f.Upto, r.flushed)
-	case len(r.pending) > 0 && f.Upto > r.pending[0].lsn:
-		return nil, refuse(store.KindPrecondition, ReasonBarrier, "flush up to the pending snapshot first", "%v LSN %d", f.Branch, r.pending[0].lsn)
+	case len(r.pending) > 0 && f.Upto > r.pending[0].LSN:
+		return nil, refuse(store.KindPrecondition, ReasonBarrier, "flush up to the pending snapshot first", "%v LSN %d", f.Branch, r.pending[0].LSN)
 	}
 	return r, nil
 }

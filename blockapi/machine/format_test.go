@@ -39,7 +39,7 @@ func rowFormats() []wiretest.Format {
 		row("family", &familyRec{3, 4, 5, 6, 7}),
 		row("branch", &branchRec{
 			state: VolumeRecoverable, parent: 1, parentSeq: 2, seq: 3, flushed: 4, epoch: 5, owner: "gw", lease: 6, segment: 7,
-			sealed: 8, mapped: 9, stored: 10, snapshots: 11, pending: []pending{{12, 13}}, flatten: 14,
+			sealed: 8, mapped: 9, stored: 10, snapshots: 11, pending: []Pending{{12, 13}}, flatten: 14,
 		}),
 		row("branch filling", &branchRec{state: VolumeFilling, seq: 1, lease: 2, snapshots: 1, wait: 60}),
 		row("branch reverted", &branchRec{seq: 5, epoch: 6, reverted: 6, reversions: []reversion{{4, layer{1, 2}, 3}}}),

@@ -1,6 +1,8 @@
 package machine
 
 import (
+	"slices"
+
 	"github.com/cairn-storage/cairn/internal/wire"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -109,12 +111,9 @@ func (v view) takeover(b Branch, r *branchRec, vol *volumeRec) (*Takeover, error
 	if err != nil {
 		return nil, err
 	}
-	t := &Takeover{Segments: segments}
+	t := &Takeover{Segments: segments, Pending: slices.Clone(r.pending)}
 	if t.Volume, err = v.describe(b, r, vol); err != nil {
 		return nil, err
-	}
-	for _, p := range r.pending {
-		t.Pending = append(t.Pending, Pending{p.snapshot, p.lsn})
 	}
 	return t, nil
 }
@@ -156,7 +155,7 @@ func (x *Recovered) apply(c *change) (wirer, error) {
 		return nil, refuse(store.KindInvalid, ReasonGap, "the flushed LSN is behind it", "%v LSN %d", x.Branch, x.End)
 	}
 	for i := range r.pending {
-		r.pending[i].lsn = min(r.pending[i].lsn, x.End)
+		r.pending[i].LSN = min(r.pending[i].LSN, x.End)
 	}
 	if err := c.completeFlushed(x.Branch, r); err != nil {
 		return nil, err

@@ -51,7 +51,7 @@ func (x *CreateSnapshot) apply(c *change) (wirer, error) {
 	}
 	s.LSN, s.Size, s.Encryption = x.LSN, vol.Size, vol.Encryption
 	c.putSnapshot(s)
-	r.pending = append(r.pending, pending{s.ID, x.LSN})
+	r.pending = append(r.pending, Pending{s.ID, x.LSN})
 	if err := c.completeFlushed(x.Branch, r); err != nil {
 		return nil, err
 	}
@@ -62,7 +62,7 @@ func (x *CreateSnapshot) apply(c *change) (wirer, error) {
 func (x *CreateSnapshot) check(c *change, r *branchRec) error {
 	last := r.flushed
 	if n := len(r.pending); n > 0 {
-		last = r.pending[n-1].lsn
+		last = r.pending[n-1].LSN
 	}
 	switch {
 	case r.epoch != x.Epoch:

@@ -172,8 +172,8 @@ func (c *change) complete(s *Snapshot, r *branchRec) error {
 // completeFlushed completes the pending snapshots that the flushed LSN has
 // reached.
 func (c *change) completeFlushed(b Branch, r *branchRec) error {
-	for len(r.pending) > 0 && r.pending[0].lsn <= r.flushed {
-		s, err := c.snapshot(r.pending[0].snapshot)
+	for len(r.pending) > 0 && r.pending[0].LSN <= r.flushed {
+		s, err := c.snapshot(r.pending[0].Snapshot)
 		if err != nil {
 			return err
 		}
