@@ -18,6 +18,13 @@ import (
 // methods mean what those of [nbd.Export] do. While the volume has no owner they
 // wait, and go on with the next one.
 type Device interface {
+	blockIO
+	// Close ends the use. No other method may run or be called then.
+	Close()
+}
+
+// blockIO is the requests that a [Device] passes on to an [engine].
+type blockIO interface {
 	Size() int64
 	Read(ctx context.Context, p []byte, off int64, holes *nbd.Holes) error
 	Write(ctx context.Context, p []byte, off int64, fua bool) error
@@ -28,8 +35,6 @@ type Device interface {
 	// Extents compares with a volume or snapshot of the same lineage, or, if since
 	// is nil, tells what is allocated.
 	Extents(ctx context.Context, since *machine.Target, off, n int64) iter.Seq2[nbd.Extent, error]
-	// Close ends the use. No other method may run or be called then.
-	Close()
 }
 
 // Open opens a volume. It fails if there is none, and waits until it is served.

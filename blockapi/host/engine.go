@@ -2,25 +2,16 @@ package host
 
 import (
 	"context"
-	"iter"
 
 	"github.com/cairn-storage/cairn/blockapi/catalog"
 	"github.com/cairn-storage/cairn/blockapi/machine"
-	"github.com/cairn-storage/cairn/blockapi/nbd"
 	"github.com/cairn-storage/cairn/blockapi/volume"
 	"github.com/cairn-storage/cairn/store"
 )
 
 // engine is what a host needs of [volume.Volume].
 type engine interface {
-	Size() int64
-	Read(ctx context.Context, p []byte, off int64, holes *nbd.Holes) error
-	Write(ctx context.Context, p []byte, off int64, fua bool) error
-	Flush(ctx context.Context) error
-	Trim(ctx context.Context, off, n int64, fua bool) error
-	Zero(ctx context.Context, off, n int64, how nbd.ZeroMode) error
-	Cache(ctx context.Context, off, n int64) error
-	Extents(ctx context.Context, since *machine.Target, off, n int64) iter.Seq2[nbd.Extent, error]
+	blockIO
 
 	Snapshot(ctx context.Context, x *machine.CreateSnapshot) (machine.SnapshotID, error)
 	Clone(ctx context.Context, x *machine.CreateVolume) (machine.Branch, error)
