@@ -63,15 +63,10 @@ func namespaceKind(k store.NameKind) (store.Kind, bool) {
 // is. The group learns of it from the first request it gets.
 func (ch *change) createRange(ns store.NS) error {
 	var groups []uint32
-	err := ch.scan(colGroup, func(v []byte) error {
-		var g pb.GroupRow
-		if err := decodeRow(v, &g); err != nil {
-			return err
-		}
+	err := scan(ch, colGroup, func(g *pb.GroupRow) {
 		if g.Id != uint32(Group) {
 			groups = append(groups, g.Id)
 		}
-		return nil
 	})
 	if err != nil {
 		return err

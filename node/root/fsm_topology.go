@@ -103,25 +103,30 @@ func validLabel(s string) bool {
 // nodeByName scans the nodes: there are at most a few thousand, and nodes
 // register rarely.
 func (ch *change) nodeByName(name string) (found *pb.NodeRow, err error) {
-	err = ch.scan(colNode, func(v []byte) error {
-		var n pb.NodeRow
-		if err := decodeRow(v, &n); err != nil {
-			return err
-		}
+	err = scan(ch, colNode, func(n *pb.NodeRow) {
 		if n.Name == name && !n.Removed {
-			found = &n
+			found = n
 		}
-		return nil
 	})
 	return found, err
 }
 
-// scan runs f on every value of a column as earlier commands left it.
-func (ch *change) scan(col byte, f func(value []byte) error) error {
-	return ch.scanRows(col, func(_, value []byte) error { return f(value) })
+// scan runs f on every row of a column as earlier commands left it. f may keep the row.
+func scan[T any, Row interface {
+	*T
+	proto.Message
+}](ch *change, col byte, f func(Row)) error {
+	return ch.scanRows(col, func(_, value []byte) error {
+		row := Row(new(T))
+		if err := decodeRow(value, row); err != nil {
+			return err
+		}
+		f(row)
+		return nil
+	})
 }
 
-// scanRows is [change.scan] with the keys.
+// scanRows is [scan] with the keys, and without decoding.
 func (ch *change) scanRows(col byte, f func(key, value []byte) error) error {
 	it, err := ch.tx.Iter([]byte{col}, []byte{col + 1})
 	if err != nil {
@@ -143,15 +148,10 @@ func (ch *change) registerDisk(node uint32, d *pb.DiskRow) (uint32, error) {
 		return 0, store.Errorf(store.KindInvalid, "register disk", "uuid of %d bytes, capacity %d", len(d.Uuid), d.Bytes)
 	}
 	var old *pb.DiskRow
-	err := ch.scan(colDisk, func(v []byte) error {
-		var r pb.DiskRow
-		if err := decodeRow(v, &r); err != nil {
-			return err
-		}
+	err := scan(ch, colDisk, func(r *pb.DiskRow) {
 		if bytes.Equal(r.Uuid, d.Uuid) {
-			old = &r
+			old = r
 		}
-		return nil
 	})
 	if err != nil {
 		return 0, err

@@ -97,12 +97,8 @@ func zoneOf(g *raftgroup.Group, node uint32) (string, error) {
 		return "", err
 	}
 	defer snap.Close()
-	v, ok, err := snap.Get(keyU32(colNode, node))
-	if err != nil || !ok {
-		return "", err
-	}
 	var row pb.NodeRow
-	err = decodeRow(v, &row)
+	_, err = getRow(snap, keyU32(colNode, node), &row)
 	return row.Zone, err
 }
 

@@ -64,10 +64,9 @@ func (ch *change) removeNodes(nodes []uint32) error {
 // markOut marks the disks of removed nodes out, and returns them.
 func (ch *change) markOut(nodes []uint32) (disks []uint32, err error) {
 	var changed []*pb.DiskRow
-	err = ch.scan(colDisk, func(v []byte) error {
-		d := &pb.DiskRow{}
-		if err := decodeRow(v, d); err != nil || !slices.Contains(nodes, d.Node) {
-			return err
+	err = scan(ch, colDisk, func(d *pb.DiskRow) {
+		if !slices.Contains(nodes, d.Node) {
+			return
 		}
 		disks = append(disks, d.Id)
 		if placement.AdminState(d.Admin) != placement.DiskRetired {
@@ -76,7 +75,6 @@ func (ch *change) markOut(nodes []uint32) (disks []uint32, err error) {
 			d.ChangedMs = int64(ch.at)
 			changed = append(changed, d)
 		}
-		return nil
 	})
 	for _, d := range changed {
 		ch.put(keyU32(colDisk, d.Id), d)
@@ -88,15 +86,10 @@ func (ch *change) markOut(nodes []uint32) (disks []uint32, err error) {
 // are where the group was last seen.
 func (ch *change) dropVotes(nodes []uint32) error {
 	var changed []*pb.GroupRow
-	err := ch.scan(colGroup, func(v []byte) error {
-		g := &pb.GroupRow{}
-		if err := decodeRow(v, g); err != nil {
-			return err
-		}
+	err := scan(ch, colGroup, func(g *pb.GroupRow) {
 		if rest := Without(MemberIDs(g), nodes); len(rest) > 0 && len(rest) < len(g.Members) {
 			changed = append(changed, movedGroup(g.Id, rest))
 		}
-		return nil
 	})
 	for _, g := range changed {
 		ch.put(keyU32(colGroup, g.Id), g)

@@ -66,13 +66,10 @@ func (ch *change) finalize(f *pb.Finalize) error {
 
 // nodesWhere returns the names of the members that match.
 func (ch *change) nodesWhere(match func(*pb.NodeRow) bool) (names []string, err error) {
-	err = ch.scan(colNode, func(v []byte) error {
-		var n pb.NodeRow
-		err := decodeRow(v, &n)
-		if err == nil && !n.Removed && match(&n) {
+	err = scan(ch, colNode, func(n *pb.NodeRow) {
+		if !n.Removed && match(n) {
 			names = append(names, n.Name)
 		}
-		return err
 	})
 	return names, err
 }
