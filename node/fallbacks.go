@@ -2,11 +2,12 @@ package node
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/placement"
-	"github.com/cairn-storage/cairn/store"
 )
 
 // fallbackInterval is how often the disks are asked for shards of fallback groups.
@@ -17,27 +18,10 @@ const fallbackInterval = 2 * time.Second
 // disk that hangs must not make the node look dead.
 func (n *Node) watchFallbacks(ctx context.Context) {
 	for ctx.Err() == nil {
-		used := n.usedFallbacks(ctx)
+		disks := n.disks.data.ByID()
+		fallbacks := slices.DeleteFunc(n.root.View().PGs(), func(pg *placement.PG) bool { return pg.Class != placement.PGFallback })
+		used := health.UsedPGs(ctx, fallbacks, disks)
 		n.fallbacks.Store(&used)
 		retry.Sleep(ctx, fallbackInterval)
 	}
-}
-
-func (n *Node) usedFallbacks(ctx context.Context) (used []uint32) {
-	disks := n.disks.data.ByID()
-	for _, pg := range n.root.View().PGs() {
-		if pg.Class != placement.PGFallback {
-			continue
-		}
-		for id, d := range disks {
-			if !pg.Has(id) {
-				continue
-			}
-			if list, _, err := d.List(ctx, uint32(pg.ID), store.BlobID{}, 1, false); err == nil && len(list) > 0 {
-				used = append(used, uint32(pg.ID))
-				break
-			}
-		}
-	}
-	return used
 }

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -12,18 +13,7 @@ import (
 
 // Topology is the rows as the placement rules see them.
 func (f *Facts) Topology() (*placement.Topology, error) {
-	var nodes []placement.Node
-	for _, n := range slices.Concat(f.Nodes, f.Removed) {
-		nodes = append(nodes, placement.Node{ID: placement.NodeID(n.Id), Name: n.Name, Zone: n.Zone})
-	}
-	var disks []placement.Disk
-	for _, d := range f.Disks {
-		disks = append(disks, placement.Disk{
-			ID: placement.DiskID(d.Id), Node: placement.NodeID(d.Node), Capacity: int64(d.Bytes),
-			Class: placement.DiskClass(d.Class), Admin: placement.AdminState(d.Admin),
-		})
-	}
-	return placement.NewTopology(nodes, disks)
+	return root.TopologyOf(slices.Concat(f.Nodes, f.Removed), f.Disks)
 }
 
 // used selects the rows that a margin is about: those that hold shards, or may do

@@ -108,7 +108,7 @@ func (s *Source) report(ctx context.Context, stalls []*pb.StallReport) *pb.Repor
 		})
 	}
 	s.Complete(r)
-	r.UsedPgs = s.usedPGs(ctx, disks)
+	r.UsedPgs = UsedPGs(ctx, s.View.PGs(), disks)
 	return r
 }
 
@@ -127,10 +127,10 @@ func (s *Source) listedIn(g *raftgroup.Group) (listed bool) {
 	return listed
 }
 
-// usedPGs returns the placement groups that the disks have shards of, by one look
+// UsedPGs returns those of the placement groups that the disks have shards of, by one look
 // into the index for each that the map gives them.
-func (s *Source) usedPGs(ctx context.Context, disks map[placement.DiskID]*disk.Disk) (used []uint32) {
-	for _, pg := range s.View.PGs() {
+func UsedPGs(ctx context.Context, pgs []*placement.PG, disks map[placement.DiskID]*disk.Disk) (used []uint32) {
+	for _, pg := range pgs {
 		for id, d := range disks {
 			if !pg.Has(id) {
 				continue

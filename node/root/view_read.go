@@ -109,12 +109,17 @@ func (v *View) PlacementEpoch() uint64 {
 
 // Topology returns the nodes and disks as the placement rules see them.
 func (v *View) Topology() (*placement.Topology, error) {
+	return TopologyOf(v.allNodes(), v.Disks())
+}
+
+// TopologyOf is [View.Topology] for the given rows.
+func TopologyOf(nodeRows []*pb.NodeRow, diskRows []*pb.DiskRow) (*placement.Topology, error) {
 	var nodes []placement.Node
-	for _, n := range v.allNodes() {
+	for _, n := range nodeRows {
 		nodes = append(nodes, placement.Node{ID: placement.NodeID(n.Id), Name: n.Name, Zone: n.Zone})
 	}
 	var disks []placement.Disk
-	for _, d := range v.Disks() {
+	for _, d := range diskRows {
 		disks = append(disks, placement.Disk{
 			ID: placement.DiskID(d.Id), Node: placement.NodeID(d.Node), Capacity: int64(d.Bytes),
 			Class: placement.DiskClass(d.Class), Admin: placement.AdminState(d.Admin),
