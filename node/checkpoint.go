@@ -121,10 +121,8 @@ func (g *identityGuard) retireImage(ctx context.Context) {
 	if ctx.Err() != nil {
 		return
 	}
-	inc, err := newIncarnation()
-	if err == nil {
-		err = g.stored.amend(func(id *Identity) { id.succeed(inc); id.Discard = true })
-	}
+	inc := newIncarnation()
+	err := g.stored.amend(func(id *Identity) { id.succeed(inc); id.Discard = true })
 	if err == nil {
 		err = ErrRestart
 	}

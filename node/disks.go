@@ -87,9 +87,7 @@ const verifyOneIn = 1000
 // format makes a new disk at an empty path.
 func (s *diskSet) format(p *diskPath) error {
 	var id disk.Identity
-	if _, err := rand.Read(id.UUID[:]); err != nil {
-		return err
-	}
+	rand.Read(id.UUID[:]) // never fails
 	if err := s.opts.Volume(p.Path).Format(id); err != nil {
 		return err
 	}

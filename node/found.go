@@ -27,13 +27,8 @@ func Found(cfg *config.Config) error {
 	id := &Identity{Cluster: make([]byte, 16), Node: 1, Name: cfg.Name, Zone: cfg.Zone, Fresh: true, NewDir: true, Founder: true}
 	id.ClusterVersion, id.ClusterRelease = uint32(maxVersion(cfg.MaxVersion)), version.Release
 	id.AdminTLS = !cfg.FormerBootstrap()
-	if _, err := rand.Read(id.Cluster); err != nil {
-		return err
-	}
-	var err error
-	if id.Incarnation, err = newIncarnation(); err != nil {
-		return err
-	}
+	rand.Read(id.Cluster) // never fails
+	id.Incarnation = newIncarnation()
 	key, err := pki.NewClusterKey()
 	if err != nil {
 		return err

@@ -193,9 +193,9 @@ func writeDurably(path string, b []byte) error {
 	return errors.Join(d.Sync(), d.Close())
 }
 
-func newIncarnation() (inc raftgroup.Incarnation, err error) {
-	_, err = rand.Read(inc[:])
-	return inc, err
+func newIncarnation() (inc raftgroup.Incarnation) {
+	rand.Read(inc[:]) // never fails
+	return inc
 }
 
 // RequiresAdminTLS returns the cluster's default; see [Identity.AdminTLS].

@@ -70,10 +70,7 @@ func (j *joining) Invite(ctx context.Context, cfg *config.Config) error {
 // newJoin mints an incarnation and a key pair, and the request that carries
 // their public halves.
 func newJoin(cfg *config.Config, token string) (*pb.JoinRequest, *Identity, error) {
-	inc, err := newIncarnation()
-	if err != nil {
-		return nil, nil, err
-	}
+	inc := newIncarnation()
 	key, keyPEM, err := pki.NewKey()
 	if err != nil {
 		return nil, nil, err

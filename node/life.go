@@ -78,10 +78,7 @@ func (n *Node) reincarnate() error {
 			Hint: "check that its disk is mounted; if it is lost, move node.json away to start from the metadata mirror, or see `cairn restore --help`",
 		}
 	}
-	inc, err := newIncarnation()
-	if err != nil {
-		return err
-	}
+	inc := newIncarnation()
 	n.log.Error("the node's metadata is missing; it is non-voting until it has copied the metadata from the other nodes", "dir", metaDir(n.cfg))
 	n.id.succeed(inc)
 	return n.stored.amend(func(id *Identity) { id.succeed(inc) })

@@ -201,13 +201,9 @@ func (n *Node) openRaft() (err error) {
 	if err := n.openHost(); err != nil {
 		return err
 	}
-	session, err := randomSession()
-	if err != nil {
-		return err
-	}
 	n.rootServer = root.NewServer(n.host, n.fabric)
 	n.root = root.StartClient(root.ClientConfig{
-		Fabric: n.fabric, Logger: n.log, Seeds: n.seeds(), Session: session, Beat: n.heartbeat,
+		Fabric: n.fabric, Logger: n.log, Seeds: n.seeds(), Session: randomSession(), Beat: n.heartbeat,
 	})
 	n.fence.history.view.Store(n.root.View())
 	n.onClose(func() error { n.rootServer.Close(); n.root.Close(); return nil })
@@ -236,10 +232,10 @@ func (n *Node) resumeGroups() error {
 
 // randomSession names commands by a random client number with the top bit set;
 // numbers given by the root have it clear.
-func randomSession() (*raftgroup.Session, error) {
+func randomSession() *raftgroup.Session {
 	var b [8]byte
-	_, err := rand.Read(b[:])
-	return raftgroup.NewSession(binary.BigEndian.Uint64(b[:]) | 1<<63), err
+	rand.Read(b[:]) // never fails
+	return raftgroup.NewSession(binary.BigEndian.Uint64(b[:]) | 1<<63)
 }
 
 // Kill stops the node as kill -9 stops a process: nothing is flushed, and the

@@ -18,9 +18,7 @@ func seal(key pki.ClusterKey, label string, secret []byte) ([]byte, error) {
 		return nil, err
 	}
 	nonce := make([]byte, aead.NonceSize())
-	if _, err := rand.Read(nonce); err != nil {
-		return nil, err
-	}
+	rand.Read(nonce) // never fails
 	return aead.Seal(nonce, nonce, secret, []byte(label)), nil
 }
 
