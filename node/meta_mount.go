@@ -9,6 +9,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/cairn-storage/cairn/internal/durable"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -50,21 +51,14 @@ func (n *Node) checkMetaMounted() error {
 // discardMeta empties DIR/meta, which may be a mount point.
 func (n *Node) discardMeta() error {
 	fs := n.metaFS()
-	files, err := metaFiles(fs, n.cfg)
-	for _, f := range files {
-		err = errors.Join(err, fs.RemoveAll(filepath.Join(metaDir(n.cfg), f)))
-	}
-	if err != nil {
+	if err := removeMetaFiles(fs, n.cfg); err != nil {
 		return err
 	}
-	dir, err := fs.OpenDir(metaDir(n.cfg))
+	err := durable.SyncDir(fs, metaDir(n.cfg))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
+	return err
 }
 
 // resumeFormer goes back to the former incarnation if its log is there again. The present one

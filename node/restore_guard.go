@@ -103,6 +103,10 @@ func beginRestore(fs vfs.FS, cfg *config.Config, id *Identity, disks []string) e
 			return err
 		}
 	}
+	return removeMetaFiles(fs, cfg)
+}
+
+func removeMetaFiles(fs vfs.FS, cfg *config.Config) error {
 	files, err := metaFiles(fs, cfg)
 	for _, f := range files {
 		err = errors.Join(err, fs.RemoveAll(filepath.Join(metaDir(cfg), f)))

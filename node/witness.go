@@ -13,6 +13,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/cairn-storage/cairn/internal/durable"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -196,9 +197,5 @@ func (w *witness) write(state *witnessState) error {
 	if err := w.fs.Rename(w.path+".new", w.path); err != nil {
 		return err
 	}
-	dir, err := w.fs.OpenDir(w.fs.PathDir(w.path))
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
+	return durable.SyncDir(w.fs, w.fs.PathDir(w.path))
 }

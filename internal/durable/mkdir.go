@@ -20,7 +20,12 @@ func MkdirAll(fs vfs.FS, dir string, mode os.FileMode) error {
 	if err := fs.MkdirAll(dir, mode); err != nil {
 		return err
 	}
-	d, err := fs.OpenDir(parent)
+	return SyncDir(fs, parent)
+}
+
+// SyncDir makes the names in a directory durable.
+func SyncDir(fs vfs.FS, dir string) error {
+	d, err := fs.OpenDir(dir)
 	if err != nil {
 		return err
 	}
