@@ -1,6 +1,10 @@
 package host
 
-import "time"
+import (
+	"time"
+
+	"github.com/cairn-storage/cairn/internal/retry"
+)
 
 const (
 	// cleanEvery is how often places are looked at that nobody uses.
@@ -12,14 +16,7 @@ const (
 
 // clean gives up what nobody uses.
 func (h *Host) clean() {
-	tick := time.NewTicker(cleanEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-		case <-h.life.Done():
-			return
-		}
+	for range retry.Ticks(h.life, cleanEvery) {
 		for _, p := range h.all() {
 			if s := p.site.Load(); s != nil && h.unused(p) {
 				p.letGo(s)

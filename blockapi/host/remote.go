@@ -4,9 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"sync/atomic"
-	"time"
 
 	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -143,15 +143,7 @@ func (r *remote) failed(q *request, err error) error {
 // watch asks the owner for a sign of life while requests wait for it. How long they
 // take says nothing: the volume's performance may hold them up.
 func (r *remote) watch() {
-	tick := time.NewTicker(askTimeout)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-		case <-r.place.host.life.Done():
-			r.end()
-			return
-		}
+	for range retry.Ticks(r.place.host.life, askTimeout) {
 		if r.waiting.Load() == 0 {
 			// Whoever comes now either sees that nobody watches, or is seen.
 			r.watched.Store(false)
@@ -160,10 +152,10 @@ func (r *remote) watch() {
 			}
 		}
 		if !r.lives() {
-			r.end()
-			return
+			break
 		}
 	}
+	r.end()
 }
 
 // lives reports whether the owner answers, or has not been silent for long.

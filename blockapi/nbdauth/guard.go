@@ -8,6 +8,7 @@ import (
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/blockapi/nbd"
 	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -57,14 +58,7 @@ func (v *visitor) guard(ctx context.Context, x nbd.Export) (nbd.Export, error) {
 // watch cuts the connection when the visitor has lost a right that he was given. One that he
 // gains is for his next connection: NBD cannot tell a client.
 func (v *visitor) watch(life context.Context, ref iam.Reference) {
-	tick := time.NewTicker(recheck)
-	defer tick.Stop()
-	for {
-		select {
-		case <-life.Done():
-			return
-		case <-tick.C:
-		}
+	for range retry.Ticks(life, recheck) {
 		if err := v.confirm(life, ref); err != nil && life.Err() == nil {
 			v.peer.Disconnect()
 			v.record(life, eventCut, err)

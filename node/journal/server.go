@@ -11,6 +11,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/fabric"
@@ -116,16 +117,9 @@ func (s *Server) Remove(d *disk.Disk) error {
 }
 
 func (s *Server) maintain(ctx context.Context, h *holder.Holder) {
-	tick := time.NewTicker(maintainEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-			if err := h.Maintain(ctx); err != nil && ctx.Err() == nil {
-				s.log.Warn("journal maintenance", "err", err)
-			}
-		case <-ctx.Done():
-			return
+	for range retry.Ticks(ctx, maintainEvery) {
+		if err := h.Maintain(ctx); err != nil && ctx.Err() == nil {
+			s.log.Warn("journal maintenance", "err", err)
 		}
 	}
 }

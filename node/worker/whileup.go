@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
 )
@@ -16,15 +17,9 @@ import (
 func (w *Worker) whileUp(ctx context.Context, node placement.NodeID, d time.Duration) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithTimeout(ctx, d)
 	w.done.Go(func() {
-		tick := time.NewTicker(leaderInterval)
-		defer tick.Stop()
-		for ctx.Err() == nil {
-			select {
-			case <-tick.C:
-				if state, _ := w.cfg.Root.Live().Node(node); state != root.Up {
-					cancel()
-				}
-			case <-ctx.Done():
+		for range retry.Ticks(ctx, leaderInterval) {
+			if state, _ := w.cfg.Root.Live().Node(node); state != root.Up {
+				cancel()
 			}
 		}
 	})

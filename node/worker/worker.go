@@ -124,15 +124,8 @@ func (w *Worker) Stats() map[raftgroup.GroupID]GroupStats {
 
 // every runs pass once a second.
 func (w *Worker) every(ctx context.Context, pass func(context.Context)) {
-	tick := time.NewTicker(leaderInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-			pass(ctx)
-		case <-ctx.Done():
-			return
-		}
+	for range retry.Ticks(ctx, leaderInterval) {
+		pass(ctx)
 	}
 }
 
