@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/parallel"
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/root"
@@ -198,9 +199,7 @@ func (n *Node) exchange(ctx context.Context, addr string) {
 		}
 		return
 	}
-	var probes sync.WaitGroup
-	for _, known := range theirs.Nodes {
-		probes.Go(func() { n.consider(ctx, placement.NodeID(known.Node), known.Addr) })
-	}
-	probes.Wait()
+	parallel.Do(len(theirs.Nodes), theirs.Nodes, func(known *pb.NodeAddress) {
+		n.consider(ctx, placement.NodeID(known.Node), known.Addr)
+	})
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/parallel"
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/node/rpc"
@@ -147,16 +148,13 @@ func (g *identityGuard) ledByOther(ctx context.Context, group raftgroup.GroupID)
 	peers = slices.Compact(peers)
 	ctx, cancel := context.WithTimeout(ctx, presenceTimeout)
 	defer cancel()
-	leads := make([]bool, len(peers))
-	var wg sync.WaitGroup
-	for i, peer := range peers {
-		wg.Go(func() {
-			if role, err := raftgroup.AskRole(ctx, g.fabric, peer, group); err == nil && role == raftgroup.Leads && peer != g.id.Node {
-				leads[i] = true
-				cancel()
-			}
-		})
-	}
-	wg.Wait()
+	leads := parallel.Map(len(peers), peers, func(peer placement.NodeID) bool {
+		role, err := raftgroup.AskRole(ctx, g.fabric, peer, group)
+		if err != nil || role != raftgroup.Leads || peer == g.id.Node {
+			return false
+		}
+		cancel()
+		return true
+	})
 	return slices.Contains(leads, true)
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/internal/parallel"
 	"github.com/cairn-storage/cairn/internal/rollcall"
 )
 
@@ -77,11 +78,8 @@ func (p *place) cut(which func(*Client) bool) {
 func (h *Host) everyone(ctx context.Context, f func(ctx context.Context, process string)) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	var wg sync.WaitGroup
-	for _, process := range h.peers.Everyone() {
-		wg.Go(func() { f(ctx, process) })
-	}
-	wg.Wait()
+	processes := h.peers.Everyone()
+	parallel.Do(len(processes), processes, func(process string) { f(ctx, process) })
 }
 
 // presence says who uses the volume here.

@@ -15,6 +15,7 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/blockapi/volume"
 	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/internal/parallel"
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -185,13 +186,8 @@ func (h *Host) Close() error {
 	h.stop.begun = true
 	h.stop.Unlock()
 	h.end()
-	var wg sync.WaitGroup
 	places := h.all()
-	errs := make([]error, len(places))
-	for i, p := range places {
-		wg.Go(func() { errs[i] = p.stop() })
-	}
-	wg.Wait()
+	err := parallel.All(places, (*place).stop)
 	h.running.Wait()
 	for _, p := range places {
 		p.unowned.close(nil)
@@ -200,5 +196,5 @@ func (h *Host) Close() error {
 	if h.cfg.Registerer != nil {
 		h.cfg.Registerer.Unregister(metrics{h})
 	}
-	return errors.Join(errs...)
+	return err
 }

@@ -20,11 +20,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/parallel"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -124,18 +123,12 @@ func (m *Meter) countLocked(ctx context.Context, owner string, s *sum) {
 	})
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), askTime)
 	defer cancel()
-	var asked errgroup.Group
-	asked.SetLimit(askMost)
-	for _, f := range s.files {
-		asked.Go(func() error {
-			space, err := m.files.Rows(f.Filesystem).Space(ctx, machine.Root)
-			if err == nil {
-				f.bytes = space.Used.Bytes
-			}
-			return nil
-		})
-	}
-	_ = asked.Wait() // none returns an error
+	parallel.Do(askMost, s.files, func(f *counted) {
+		space, err := m.files.Rows(f.Filesystem).Space(ctx, machine.Root)
+		if err == nil {
+			f.bytes = space.Used.Bytes
+		}
+	})
 	var bytes uint64
 	for _, f := range s.files {
 		bytes += f.bytes

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"math"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/internal/parallel"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/node/rpc"
@@ -143,19 +143,11 @@ func (f *Facts) liveStale() bool { return f.RootUnheard || f.LiveAge > staleAfte
 func ask(ctx context.Context, f fabric.Fabric, nodes []*pb.NodeRow) map[placement.NodeID]*Report {
 	ctx, cancel := context.WithTimeout(ctx, AskTime)
 	defer cancel()
-	var mu sync.Mutex
+	reports := parallel.Map(len(nodes), nodes, func(n *pb.NodeRow) *Report { return askOne(ctx, f, placement.NodeID(n.Id)) })
 	out := map[placement.NodeID]*Report{}
-	var wg sync.WaitGroup
-	for _, n := range nodes {
-		id := placement.NodeID(n.Id)
-		wg.Go(func() {
-			r := askOne(ctx, f, id)
-			mu.Lock()
-			defer mu.Unlock()
-			out[id] = r
-		})
+	for i, n := range nodes {
+		out[placement.NodeID(n.Id)] = reports[i]
 	}
-	wg.Wait()
 	return out
 }
 

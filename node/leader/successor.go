@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/parallel"
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/placement"
@@ -154,21 +155,17 @@ func (f *Finder) askAll(ctx context.Context, t Target) map[placement.NodeID]raft
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	var mu sync.Mutex
-	var wg sync.WaitGroup
 	roles := map[placement.NodeID]raftgroup.Role{}
-	for _, m := range t.Members {
-		wg.Go(func() {
-			role, err := f.leads(ctx, m, t.Group)
-			if err != nil {
-				return
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			if roles[m] = role; role == raftgroup.Leads {
-				cancel()
-			}
-		})
-	}
-	wg.Wait()
+	parallel.Do(len(t.Members), t.Members, func(m placement.NodeID) {
+		role, err := f.leads(ctx, m, t.Group)
+		if err != nil {
+			return
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		if roles[m] = role; role == raftgroup.Leads {
+			cancel()
+		}
+	})
 	return roles
 }

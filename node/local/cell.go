@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/parallel"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/fabric"
@@ -146,12 +147,7 @@ func anyRunning(list []*member) *node.Node {
 // startEach starts members at the same time and returns the errors of those
 // that did not.
 func (c *Cell) startEach(list []*member) []error {
-	results := make([]error, len(list))
-	var wg sync.WaitGroup
-	for i, m := range list {
-		wg.Go(func() { results[i] = m.start() })
-	}
-	wg.Wait()
+	results := parallel.Map(len(list), list, (*member).start)
 	var errs []error
 	for i, err := range results {
 		if err != nil {
@@ -258,11 +254,5 @@ func (c *Cell) Network() *fabric.Network { return c.network }
 func (c *Cell) Close() error {
 	c.close()
 	c.running.Wait()
-	results := make([]error, len(c.members))
-	var wg sync.WaitGroup
-	for i, m := range c.members {
-		wg.Go(func() { results[i] = m.stop() })
-	}
-	wg.Wait()
-	return errors.Join(results...)
+	return parallel.All(c.members, (*member).stop)
 }

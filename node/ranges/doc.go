@@ -13,8 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
+	"github.com/cairn-storage/cairn/internal/parallel"
 	"github.com/cairn-storage/cairn/node/meta"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
@@ -35,24 +34,18 @@ const (
 // survey returns the replies of the nodes that are up and answer.
 func (c Cluster) survey(ctx context.Context, q *pb.MetaSurvey) map[uint32]*pb.MetaSurveyReply {
 	var mu sync.Mutex
-	var calls errgroup.Group
-	calls.SetLimit(surveyCalls)
 	replies := map[uint32]*pb.MetaSurveyReply{}
-	for _, n := range c.Root.View().Nodes() {
+	parallel.Do(surveyCalls, c.Root.View().Nodes(), func(n *pb.NodeRow) {
 		if state, _ := c.Root.Live().Node(placement.NodeID(n.Id)); state != root.Up {
-			continue
+			return
 		}
-		calls.Go(func() error {
-			ctx, cancel := context.WithTimeout(ctx, surveyTime)
-			defer cancel()
-			if reply, err := c.Rows.Survey(ctx, placement.NodeID(n.Id), q); err == nil {
-				mu.Lock()
-				defer mu.Unlock()
-				replies[n.Id] = reply
-			}
-			return nil
-		})
-	}
-	_ = calls.Wait() // a node that fails is missing from the replies
-	return replies
+		ctx, cancel := context.WithTimeout(ctx, surveyTime)
+		defer cancel()
+		if reply, err := c.Rows.Survey(ctx, placement.NodeID(n.Id), q); err == nil {
+			mu.Lock()
+			defer mu.Unlock()
+			replies[n.Id] = reply
+		}
+	})
+	return replies // a node that fails is missing from them
 }

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"sync"
 
+	"github.com/cairn-storage/cairn/internal/parallel"
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/internal/wire"
 	"github.com/cairn-storage/cairn/node/fabric"
@@ -173,12 +173,7 @@ func (s Survivor) incomplete(ctx context.Context, segments []sealedSegment) (vol
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	for some := range slices.Chunk(segments, journalProbes) {
-		whole := make([]bool, len(some))
-		var probes sync.WaitGroup
-		for i, x := range some {
-			probes.Go(func() { whole[i] = s.hasLastRecord(ctx, x) })
-		}
-		probes.Wait()
+		whole := parallel.Map(len(some), some, func(x sealedSegment) bool { return s.hasLastRecord(ctx, x) })
 		for i, x := range some {
 			if !whole[i] {
 				volumes = append(volumes, x.needs.Volume)

@@ -3,9 +3,9 @@ package recovery
 import (
 	"context"
 	"slices"
-	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/parallel"
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/raftgroup"
@@ -123,16 +123,12 @@ func (s Survivor) describeMap() (*pb.SurvivorReport, error) {
 func (s Survivor) responding(ctx context.Context, nodes []uint32) []uint32 {
 	ctx, cancel := context.WithTimeout(ctx, pingTimeout)
 	defer cancel()
-	alive := make([]uint32, len(nodes))
-	var pings sync.WaitGroup
-	for i, id := range nodes {
-		pings.Go(func() {
-			if _, err := rpc.RootPing.Call(ctx, s.Fabric, placement.NodeID(id), nil); err == nil {
-				alive[i] = id
-			}
-		})
-	}
-	pings.Wait()
+	alive := parallel.Map(len(nodes), nodes, func(id uint32) uint32 {
+		if _, err := rpc.RootPing.Call(ctx, s.Fabric, placement.NodeID(id), nil); err != nil {
+			return 0
+		}
+		return id
+	})
 	return root.Without(alive, []uint32{0})
 }
 

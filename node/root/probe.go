@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/parallel"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
@@ -51,14 +52,11 @@ func (p *prober) probe(ctx context.Context, view *View, live *Live) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, BeatInterval)
 	defer cancel()
-	var wg sync.WaitGroup
-	for _, id := range p.choose(others, time.Now()) {
-		wg.Go(func() {
-			_, err := rpc.RootPing.Call(ctx, p.fabric, id, nil)
-			p.note(id, err == nil, time.Now())
-		})
-	}
-	wg.Wait()
+	chosen := p.choose(others, time.Now())
+	parallel.Do(len(chosen), chosen, func(id placement.NodeID) {
+		_, err := rpc.RootPing.Call(ctx, p.fabric, id, nil)
+		p.note(id, err == nil, time.Now())
+	})
 }
 
 // choose returns those that did not answer the last time, and some by chance. It

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/parallel"
 	"github.com/cairn-storage/cairn/internal/wire"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/fabric"
@@ -99,23 +100,19 @@ func askAll[T any](ctx context.Context, f fabric.Fabric, nodes []placement.NodeI
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	var mu sync.Mutex
-	var calls sync.WaitGroup
 	out := map[placement.NodeID]*T{}
-	for _, node := range nodes {
-		calls.Go(func() {
-			msg, err := m.Call(ctx, f, node, nil)
-			if err != nil {
-				return
-			}
-			v := new(T)
-			if formats.Decode(msg, func(c *wire.Coder) { fields(v, c) }, store.KindInternal, "space report") != nil {
-				return
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			out[node] = v
-		})
-	}
-	calls.Wait()
+	parallel.Do(len(nodes), nodes, func(node placement.NodeID) {
+		msg, err := m.Call(ctx, f, node, nil)
+		if err != nil {
+			return
+		}
+		v := new(T)
+		if formats.Decode(msg, func(c *wire.Coder) { fields(v, c) }, store.KindInternal, "space report") != nil {
+			return
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		out[node] = v
+	})
 	return out
 }

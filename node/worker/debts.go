@@ -5,8 +5,9 @@ import (
 	"context"
 	"math/bits"
 	"slices"
-	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/fill"
@@ -45,19 +46,11 @@ func (w *Worker) payDebts(ctx context.Context, g *raftgroup.Group, s *GroupStats
 	if err != nil {
 		return err
 	}
-	var wg sync.WaitGroup
-	errs := make(chan error, len(byNode))
+	var calls errgroup.Group
 	for node, owed := range byNode {
-		wg.Go(func() { errs <- w.payNode(ctx, g, node, owed, &s.Jobs.Debts) })
+		calls.Go(func() error { return w.payNode(ctx, g, node, owed, &s.Jobs.Debts) })
 	}
-	wg.Wait()
-	close(errs)
-	for err := range errs {
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	return calls.Wait()
 }
 
 // readDebts reads the group's debts, those with the least redundancy left first.
