@@ -3,6 +3,8 @@ package node
 import (
 	"crypto/sha256"
 	"log/slog"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -51,11 +53,7 @@ func (m *member) isReady() bool { return isClosed(m.ready) }
 func (m *member) onClose(f func() error) { m.closers = append(m.closers, f) }
 
 func (m *member) seeds() []placement.NodeID {
-	out := []placement.NodeID{m.id.Node}
-	for id := range m.id.Seeds {
-		out = append(out, id)
-	}
-	return out
+	return slices.AppendSeq([]placement.NodeID{m.id.Node}, maps.Keys(m.id.Seeds))
 }
 
 func (m *member) fatal(err error) {

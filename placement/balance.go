@@ -112,7 +112,7 @@ func (b *balancer) unload(d int32) bool {
 // more of them than the old node had, or one.
 func (g *group) mayMove(r, slot int, d int32) bool {
 	row := g.row(r)
-	if g.touched[r]&(1<<slot) != 0 || holds(row, d) {
+	if g.touched[r]&(1<<slot) != 0 || slices.Contains(row, d) {
 		return false
 	}
 	from, to := g.t.nodeOf[row[slot]], g.t.nodeOf[d]

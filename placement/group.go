@@ -1,6 +1,9 @@
 package placement
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // scanLimit is the number of disks in a zone up to which all are looked at;
 // beyond it a few are drawn by weight, so that a row costs the same in any
@@ -140,7 +143,7 @@ func (g *group) scan(r, slot int, ps *pools, p *pool, seed uint64) int32 {
 	row := g.row(r)
 	best, bestShared, bestFill, bestHash := int32(-1), 0, 0.0, uint64(0)
 	for _, d := range p.disks {
-		if holds(row, d) || g.leaving(r, d) {
+		if slices.Contains(row, d) || g.leaving(r, d) {
 			continue
 		}
 		shared, fill, h := g.shared(row, slot, g.t.nodeOf[d]), g.fill(ps, d), mix(seed, uint64(d))
@@ -168,24 +171,10 @@ func (g *group) shared(row []int32, slot int, node int32) int {
 
 // leaving reports whether a shard of row r is still leaving disk d.
 func (g *group) leaving(r int, d int32) bool {
-	for _, prev := range g.rows[r].Sources() {
-		if prev == g.t.disks[d].ID {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(g.rows[r].Sources(), g.t.disks[d].ID)
 }
 
 // fill is how full a disk would be with one more shard, in shards per weight.
 func (g *group) fill(ps *pools, d int32) float64 {
 	return float64(g.load[d]+1) / ps.weight[d]
-}
-
-func holds(row []int32, d int32) bool {
-	for _, x := range row {
-		if x == d {
-			return true
-		}
-	}
-	return false
 }

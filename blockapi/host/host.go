@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -172,11 +174,7 @@ func (h *Host) known(id catalog.VolumeID) *place {
 func (h *Host) all() []*place {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	out := make([]*place, 0, len(h.mu.places))
-	for _, p := range h.mu.places {
-		out = append(out, p)
-	}
-	return out
+	return slices.Collect(maps.Values(h.mu.places))
 }
 
 // Close flushes the volumes that this process owns and gives them up. Requests

@@ -3,6 +3,7 @@ package backup
 import (
 	"context"
 	"fmt"
+	"maps"
 	"path"
 	"strconv"
 	"strings"
@@ -64,9 +65,7 @@ func (r *Restore) findOtherLinks(ctx context.Context) error {
 func (r *Restore) build(ctx context.Context, stage machine.Ino, p *Progress) error {
 	w, to := newCopier(r.fs, r.fs, stage, p)
 	defer to.abandon()
-	for past, present := range r.kept {
-		to.links[past] = present
-	}
+	maps.Copy(to.links, r.kept)
 	for i, g := range r.grafts {
 		if err := r.copyOrSkip(ctx, w, to, strconv.Itoa(i), g.node); err != nil {
 			return err

@@ -2,6 +2,7 @@ package health
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -160,12 +161,7 @@ func findMissingShards(v *view) []Condition {
 	if d.Blobs == 0 {
 		return nil
 	}
-	left := -1
-	for l := range d.ByRedundancy {
-		if left < 0 || int(l) < left {
-			left = int(l)
-		}
-	}
+	left := slices.Min(slices.Collect(maps.Keys(d.ByRedundancy)))
 	c := Condition{
 		Name: "debts", Severity: Warning, Since: d.Oldest, Affected: []string{},
 		What: fmt.Sprintf("%s written with shards missing; the least redundant can lose %d more", counted(int(d.Blobs), "blob"), left),

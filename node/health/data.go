@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 
@@ -138,7 +139,7 @@ func (f *Facts) repairs() Repairs {
 			r.CopiedBytes += p.Bytes
 			r.Backfills = append(r.Backfills, Fill{
 				Group: p.Pg, Slot: p.Slot, Node: n.Name, Disk: p.Disk, Examined: p.Blobs, Copied: p.Copied,
-				CopiedBytes: p.Bytes, Blocker: p.Waits, Started: *timeOrNow(p.StartedMs, f),
+				CopiedBytes: p.Bytes, Blocker: p.Waits, Started: *cmp.Or(timeOfMs(p.StartedMs), &f.Now),
 			})
 		}
 	}

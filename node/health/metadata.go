@@ -2,7 +2,6 @@ package health
 
 import (
 	"fmt"
-	"time"
 
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
@@ -103,11 +102,4 @@ func (f *Facts) owedOf(g *pb.GroupRow) *pb.OwedReport {
 		return nil
 	}
 	return newest.Owed
-}
-
-func timeOrNow(ms int64, f *Facts) *time.Time {
-	if t := timeOfMs(ms); t != nil {
-		return t
-	}
-	return &f.Now
 }

@@ -2,6 +2,7 @@ package leader
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -76,12 +77,7 @@ func (f *Finder) attempt(ctx context.Context, t Target, to placement.NodeID, wai
 
 // abandons reports whether a try at a member is hopeless while the group has no leader.
 func (x finding) abandons(member placement.NodeID) bool {
-	for _, r := range x.readers {
-		if r == member {
-			return false
-		}
-	}
-	return x.lost || len(x.readers) > 0
+	return !slices.Contains(x.readers, member) && (x.lost || len(x.readers) > 0)
 }
 
 // inOutage reports whether the last poll of a group is recent and found no quorum.

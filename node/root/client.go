@@ -3,6 +3,7 @@ package root
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -155,10 +156,8 @@ func (c *Client) follow(ctx context.Context) {
 	for try := 0; ctx.Err() == nil; {
 		replicas := c.replicas()
 		at := replicas[try%len(replicas)]
-		for _, r := range replicas {
-			if r == c.fabric.Self() && try == 0 {
-				at = r
-			}
+		if try == 0 && slices.Contains(replicas, c.fabric.Self()) {
+			at = c.fabric.Self()
 		}
 		if err := c.watchOnce(ctx, at); err != nil {
 			c.log.Debug("map watch", "node", at, "err", err)

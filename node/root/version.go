@@ -1,6 +1,7 @@
 package root
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -34,10 +35,7 @@ func (c *Client) Finalize(ctx context.Context, to version.Cluster) error {
 // CheckVersion rejects a node whose binary does not know the cluster's version.
 func CheckVersion(cluster *pb.ClusterRow, node *pb.NodeRow) error {
 	known := version.Range{Min: version.Cluster(node.MinVersion), Max: version.Cluster(max(node.MaxVersion, 1))}
-	release := cluster.Release
-	if release == "" {
-		release = version.BaselineRelease
-	}
+	release := cmp.Or(cluster.Release, version.BaselineRelease)
 	return known.Check(node.Build, version.Active(cluster.FeatureLevel), release)
 }
 
