@@ -16,10 +16,7 @@ func (n *Node) tendRanges(ctx context.Context) {
 	balancer := &ranges.Balancer{
 		Cluster: n.Ranges(), Limits: rangeplan.Limits{Bytes: n.cfg.RangeBytes(), Writes: float64(n.cfg.Ranges.Writes)},
 		Window: n.cfg.Ranges.Window, NodesPerGroup: n.cfg.NodesPerMetaGroup, Logger: n.log,
-		Leads: func() bool {
-			g := n.rootServer.Raft()
-			return g != nil && g.IsLeader() && !n.root.View().Cluster().Importing
-		},
+		Leads: func() bool { return n.leadsRoot() && !n.root.View().Cluster().Importing },
 	}
 	n.running.Go(func() { balancer.Run(ctx) })
 	n.running.Go(func() { meta.NewRangeReconciler(n.meta, n.rows, n.opts.Killpoint).Run(ctx) })

@@ -82,9 +82,7 @@ func (n *Node) Fabric() fabric.Fabric { return n.fabric }
 
 // heartbeat describes the node, once it is registered.
 func (n *Node) heartbeat() *pb.HeartbeatRequest {
-	select {
-	case <-n.registered:
-	default:
+	if !n.isRegistered() {
 		return nil
 	}
 	beats := n.disks.data.Beats()

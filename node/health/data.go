@@ -131,11 +131,7 @@ func (f *Facts) repairs() Repairs {
 		}
 	}
 	for _, n := range f.Nodes {
-		rep := f.Reports[placement.NodeID(n.Id)]
-		if !f.answers(placement.NodeID(n.Id)) {
-			continue
-		}
-		for _, p := range rep.Fills {
+		for _, p := range f.ReportOf(n.Id).GetFills() {
 			r.CopiedBytes += p.Bytes
 			r.Backfills = append(r.Backfills, Fill{
 				Group: p.Pg, Slot: p.Slot, Node: n.Name, Disk: p.Disk, Examined: p.Blobs, Copied: p.Copied,

@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/cairn-storage/cairn/node/root"
-	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 )
 
@@ -55,10 +54,7 @@ func GroupName(id uint32) string {
 
 // replica returns what a node says of its replica of a group, nil if nothing.
 func (f *Facts) replica(node, group uint32) *pb.ReplicaReport {
-	if !f.answers(placement.NodeID(node)) {
-		return nil
-	}
-	for _, r := range f.Reports[placement.NodeID(node)].Replicas {
+	for _, r := range f.ReportOf(node).GetReplicas() {
 		if r.Group == group {
 			return r
 		}
@@ -98,8 +94,5 @@ func (f *Facts) owedOf(g *pb.GroupRow) *pb.OwedReport {
 			newest = r
 		}
 	}
-	if newest == nil {
-		return nil
-	}
-	return newest.Owed
+	return newest.GetOwed()
 }

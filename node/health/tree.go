@@ -131,12 +131,8 @@ func (f *Facts) disk(row *pb.DiskRow) Disk {
 	if s := f.stall(row.Node, row.Id); s != nil {
 		d.Health, d.Reason = hungWord, "it "+stallWords(s)
 	}
-	if r := f.Reports[node]; f.answers(node) {
-		for _, rep := range r.Disks {
-			if rep.Disk == row.Id {
-				d.Shards, d.BadShards = rep.Shards, rep.Bad
-			}
-		}
+	if r := f.diskReport(row); r != nil {
+		d.Shards, d.BadShards = r.Shards, r.Bad
 	}
 	return d
 }

@@ -69,7 +69,9 @@ func (h *host) requireRestores(disks ...Disk) {
 	dir := h.t.TempDir()
 	restores, err := found.Restore(dir, contents.Names)
 	require.NoError(h.t, err)
-	require.Equal(h.t, restores, Restores(disks))
+	recorded, err := ReadRestores(disks)
+	require.NoError(h.t, err)
+	require.Equal(h.t, restores, recorded)
 	db := h.open(dir, vfs.Default)
 	for key := 1; key <= h.keys; key++ {
 		_, closer, err := db.Get(fmt.Append(nil, key))

@@ -262,11 +262,5 @@ func ReadRestores(disks []Disk) (uint64, error) {
 	return p.Restores, err
 }
 
-// Restores is [ReadRestores] for callers that only report the count; 0 if it cannot be read.
-func Restores(disks []Disk) uint64 {
-	restores, _ := ReadRestores(disks)
-	return restores
-}
-
 // LockPath returns the directory on a disk that has a shared flock while a mirror is attached there.
 func LockPath(disk string) string { return filepath.Join(disk, folder) }

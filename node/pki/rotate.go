@@ -82,12 +82,3 @@ func isHostName(s string) bool {
 func IsClusterCA(c *x509.Certificate) bool {
 	return c.IsCA && strings.HasPrefix(c.Subject.CommonName, caName)
 }
-
-// Expiry returns when the first certificate in a PEM text expires.
-func Expiry(certPEM []byte) (time.Time, error) {
-	cert, err := parseCert(certPEM)
-	if err != nil {
-		return time.Time{}, err
-	}
-	return cert.NotAfter, nil
-}

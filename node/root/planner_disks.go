@@ -68,7 +68,7 @@ func (p *Planner) nextState(d *pb.DiskRow, named map[placement.DiskID]bool, out 
 			return placement.DiskOut, why
 		}
 	case admin != placement.DiskOut || named[id]:
-	case d.Reason == removedReason || ours && p.unplugged(d) && !p.awaited(d) && p.mayRetire(d):
+	case d.Reason == RemovedReason || ours && p.unplugged(d) && !p.awaited(d) && p.mayRetire(d):
 		// It was replaced, and all it had is elsewhere: nothing is left to be done
 		// about it.
 		return placement.DiskRetired, d.Reason

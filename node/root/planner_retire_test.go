@@ -86,7 +86,7 @@ func TestDiskThatReturnedIsNotRetiredByAnEarlierDecision(t *testing.T) {
 	c := startPlanned(t, 6)
 	c.finalize()
 	set := func(state placement.AdminState) {
-		require.NoError(t, c.p.setDisk(t.Context(), c.view.Disk(1), state, removedReason))
+		require.NoError(t, c.p.setDisk(t.Context(), c.view.Disk(1), state, RemovedReason))
 		require.NoError(t, c.Sync(t.Context()))
 	}
 	set(placement.DiskOut)

@@ -24,7 +24,7 @@ func (c *Client) MarkReplaced(ctx context.Context, id placement.DiskID) error {
 
 // replaceable reports whether a disk is marked out, by the planner or an operator, and not yet given up.
 func replaceable(d *pb.DiskRow) bool {
-	return placement.AdminState(d.GetAdmin()) == placement.DiskOut && d.Reason != replacedReason && d.Reason != removedReason
+	return placement.AdminState(d.GetAdmin()) == placement.DiskOut && d.Reason != replacedReason && d.Reason != RemovedReason
 }
 
 // recordsReplacement reports whether a command turns a disk that is marked out into one

@@ -11,8 +11,8 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// removedReason is why the disks of a removed node are out.
-const removedReason = "its node was removed"
+// RemovedReason is why the disks of a removed node are out.
+const RemovedReason = "its node was removed"
 
 // RemoveNodes takes nodes out of the cluster for good. It may be repeated.
 func (c *Client) RemoveNodes(ctx context.Context, nodes []uint32) error {
@@ -71,7 +71,7 @@ func (ch *change) markOut(nodes []uint32) (disks []uint32, err error) {
 		disks = append(disks, d.Id)
 		if placement.AdminState(d.Admin) != placement.DiskRetired {
 			d.Admin = uint32(placement.DiskOut)
-			d.Reason = removedReason
+			d.Reason = RemovedReason
 			d.ChangedMs = int64(ch.at)
 			changed = append(changed, d)
 		}

@@ -9,16 +9,13 @@ import (
 	pb "github.com/cairn-storage/cairn/proto"
 )
 
-// RemovedReason is the reason in the row of a disk that is out because its node was removed.
-const RemovedReason = removedReason
-
 // TakeBack marks a disk in that was marked out with its removed node, and is now registered with
 // another one. The planner does the same by itself for a disk that had failed or was silent.
 func (c *Client) TakeBack(ctx context.Context, id placement.DiskID) error {
 	if err := c.Sync(ctx); err != nil {
 		return err
 	}
-	if d := c.view.Disk(id); d.GetReason() != removedReason && placement.AdminState(d.GetAdmin()) != placement.DiskRetired {
+	if d := c.view.Disk(id); d.GetReason() != RemovedReason && placement.AdminState(d.GetAdmin()) != placement.DiskRetired {
 		return nil
 	}
 	for c.live.Disk(id) == nil { // until the planner hears of the disk, it may retire it

@@ -22,8 +22,8 @@ type StopCheck client.StopCheck
 // and the rest of the cluster has recovered from the previous stop. With three or more zones, other
 // nodes of its own zone may be down. It reserves nothing: two callers can both be told yes.
 func OKToStop(f *health.Facts, name string) (*StopCheck, error) {
-	i := slices.IndexFunc(f.Nodes, func(n *pb.NodeRow) bool { return n.Name == name })
-	if i < 0 {
+	node := nodeNamed(f, name)
+	if node == nil {
 		return nil, &store.Error{Op: "check node", Kind: store.KindNotFound, Resource: fmt.Sprintf("node %q", name), Hint: "see `cairn node list`"}
 	}
 	c := &StopCheck{Node: name, Reasons: []string{}}
@@ -31,7 +31,6 @@ func OKToStop(f *health.Facts, name string) (*StopCheck, error) {
 		c.OK = true
 		return c, nil
 	}
-	node := f.Nodes[i]
 	now, err := f.Outlook(health.Loss{})
 	if err != nil {
 		return nil, err

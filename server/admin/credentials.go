@@ -127,7 +127,7 @@ func (h credentialHandler) showCA(*http.Request) (any, error) {
 		return nil, err
 	}
 	ca.Fingerprint = hex.EncodeToString(fingerprint)
-	ca.Expires, err = pki.Expiry(certs)
+	_, ca.Expires, err = pki.Dates(certs)
 	return ca, err
 }
 
