@@ -16,7 +16,8 @@ func newAccountCommand(g *global) *cobra.Command {
 other accounts. "cairn iam key create" creates an access key for the account's root
 user, who can then create users and roles with "aws iam".`
 	c.Example = "  cairn account create acme && cairn iam key create acme\n  cairn account quota acme --bytes 10TiB"
-	c.AddCommand(newAccountAddCommand(g), newAccountListCommand(g), newAccountRemoveCommand(g), newAccountQuotaCommand(g), newAccountUsageCommand(g))
+	c.AddCommand(newAccountAddCommand(g), newAccountRemoveCommand(g), newAccountQuotaCommand(g), newAccountUsageCommand(g))
+	c.AddCommand(accountListing.listCommand(g, "", "List accounts", "cairn account list"))
 	c.AddCommand(accountListing.showCommand(g, "ACCOUNT", "Show an account", "cairn account show alice"))
 	return c
 }
@@ -48,13 +49,6 @@ var accountListing = listing[client.Account]{
 		}
 		return fmt.Sprintf("%s%s\t%s\t%s\t%s", u.Name, note, u.Created.Format(time.RFC3339), u.AccountID, u.CanonicalID)
 	},
-}
-
-func newAccountListCommand(g *global) *cobra.Command {
-	return &cobra.Command{
-		Use: "list", Short: "List accounts", Example: "  cairn account list", Args: cobra.NoArgs,
-		RunE: accountListing.run(g),
-	}
 }
 
 func newAccountRemoveCommand(g *global) *cobra.Command {

@@ -13,7 +13,8 @@ import (
 func newBucketKeyCommand(g *global) *cobra.Command {
 	c := group("key", "Manage bucket keys, which wrap the data keys of objects")
 	c.Example = "  cairn bucket key rotate photos && cairn bucket key list"
-	c.AddCommand(newBucketKeyListCommand(g), newBucketKeyRotateCommand(g), newBucketKeyRewrapCommand(g), newBucketKeyEraseCommand(g))
+	c.AddCommand(newBucketKeyRotateCommand(g), newBucketKeyRewrapCommand(g), newBucketKeyEraseCommand(g))
+	c.AddCommand(bucketKeyListing.listCommand(g, "", "List bucket keys and the root keys that wrap them", "cairn bucket key list"))
 	c.AddCommand(bucketKeyListing.showCommand(g, "BUCKET", "Show the state of a bucket's key", "cairn bucket key show photos"))
 	return c
 }
@@ -28,13 +29,6 @@ var bucketKeyListing = listing[client.BucketKey]{
 		}
 		return fmt.Sprintf("%s\t%d\t%s\t%s", k.Bucket, k.Version, bucketKeyState(k), orDash(strings.Join(k.RootKeys, " ")))
 	},
-}
-
-func newBucketKeyListCommand(g *global) *cobra.Command {
-	return &cobra.Command{
-		Use: "list", Short: "List bucket keys and the root keys that wrap them", Example: "  cairn bucket key list", Args: cobra.NoArgs,
-		RunE: bucketKeyListing.run(g),
-	}
 }
 
 func bucketKeyState(k *client.BucketKey) string {

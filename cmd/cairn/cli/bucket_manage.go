@@ -42,13 +42,6 @@ var bucketListing = listing[client.Bucket]{
 	},
 }
 
-func newBucketListCommand(g *global) *cobra.Command {
-	return &cobra.Command{
-		Use: "list", Short: "List the buckets of all accounts", Example: "  cairn bucket list", Args: cobra.NoArgs,
-		RunE: bucketListing.run(g),
-	}
-}
-
 func newBucketDeleteCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use: "delete BUCKET", Short: "Delete an empty bucket", Example: "  cairn bucket delete photos", Args: cobra.ExactArgs(1),

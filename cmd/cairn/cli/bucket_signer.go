@@ -13,7 +13,8 @@ import (
 func newBucketSignerCommand(g *global) *cobra.Command {
 	c := group("signer", "Manage the public keys that verify CloudFront-style signed URLs")
 	c.Example = "  cairn bucket signer create media public.pem"
-	c.AddCommand(newSignerAddCommand(g), newSignerListCommand(g), newSignerRemoveCommand(g))
+	c.AddCommand(newSignerAddCommand(g), newSignerRemoveCommand(g))
+	c.AddCommand(signerListing.listCommand(g, "BUCKET", "List the signers of a bucket", "cairn bucket signer list media"))
 	c.AddCommand(signerListing.showCommand(g, "BUCKET KEY-PAIR-ID", "Show a signer", "cairn bucket signer show media K2JCJMDEHXQW5F"))
 	return c
 }
@@ -56,14 +57,6 @@ var signerListing = listing[client.Signer]{
 	row: func(s *client.Signer) string {
 		return fmt.Sprintf("%s\t%s\t%q", s.ID, s.Kind, s.Prefix)
 	},
-}
-
-func newSignerListCommand(g *global) *cobra.Command {
-	return &cobra.Command{
-		Use: "list BUCKET", Short: "List the signers of a bucket",
-		Example: "  cairn bucket signer list media", Args: cobra.ExactArgs(1),
-		RunE: signerListing.run(g),
-	}
 }
 
 func newSignerRemoveCommand(g *global) *cobra.Command {

@@ -39,9 +39,9 @@ func argumentNames(c *cobra.Command, i int) nameSource {
 		if word == "VOLUME@SNAPSHOT" {
 			return volumeSnapshotNames
 		}
-		return orSnapshots(snapshots, volumeNames, volumeSnapshotNames)
+		return orSnapshots(snapshots, volumeListing.complete, volumeSnapshotNames)
 	case "fs":
-		return orSnapshots(snapshots, filesystemNames, filesystemSnapshotNames)
+		return orSnapshots(snapshots, filesystemListing.complete, filesystemSnapshotNames)
 	case "filesystem":
 		return mountSources
 	case "bucket", "metadata":
@@ -82,7 +82,7 @@ func flagNames(c *cobra.Command, flag string) nameSource {
 	}
 	switch c.CommandPath() + " --" + flag {
 	case "cairn volume create --from":
-		return orSnapshots(true, volumeNames, volumeSnapshotNames)
+		return orSnapshots(true, volumeListing.complete, volumeSnapshotNames)
 	case "cairn fs unexpose --bucket":
 		return bucketNames
 	case "cairn fs restore --snapshot":
@@ -167,12 +167,7 @@ func mountSources(q query, typed string) []string {
 	if strings.HasPrefix(typed, "s3:") {
 		return bucketNames(q, typed)
 	}
-	return filesystemNames(q, typed)
-}
-
-func volumeNames(q query, _ string) []string {
-	volumes, _ := q.api.ListVolumes(q.ctx)
-	return namesOf(volumes, func(v client.Volume) string { return cmp.Or(v.Name, v.ID) })
+	return filesystemListing.complete(q, typed)
 }
 
 func volumeSnapshotNames(q query, typed string) []string {
@@ -187,11 +182,6 @@ func volumeSnapshotNames(q query, typed string) []string {
 		}
 		return cmp.Or(volume, s.VolumeName, s.Volume) + "@" + cmp.Or(s.Name, s.ID)
 	})
-}
-
-func filesystemNames(q query, _ string) []string {
-	filesystems, _ := q.api.ListFilesystems(q.ctx)
-	return namesOf(filesystems, func(f client.Filesystem) string { return f.Name })
 }
 
 func filesystemSnapshotNames(q query, typed string) []string {

@@ -15,7 +15,8 @@ import (
 func newDiskCommand(g *global) *cobra.Command {
 	c := group("disk", "List, add, replace and reopen disks")
 	c.Example = "  cairn disk replace b1 /mnt/disk2"
-	c.AddCommand(newDiskListCommand(g), newDiskAddCommand(g), newDiskReplaceCommand(g), newDiskReopenCommand(g))
+	c.AddCommand(newDiskAddCommand(g), newDiskReplaceCommand(g), newDiskReopenCommand(g))
+	c.AddCommand(diskListing.listCommand(g, "", "List the disks of all nodes", "cairn disk list"))
 	c.AddCommand(diskListing.showCommand(g, "DISK", "Show a disk, by its number", "cairn disk show 7"))
 	return c
 }

@@ -13,12 +13,13 @@ import (
 func newFSCommand(g *global) *cobra.Command {
 	c := group("fs", "Manage shared filesystems")
 	c.Example = "  cairn fs create home && cairn fs show home"
-	c.AddCommand(newFSCreateCommand(g), newFSListCommand(g), newFSShowCommand(g), newFSSessionsCommand(g), newFSDeleteCommand(g))
+	c.AddCommand(newFSCreateCommand(g), newFSShowCommand(g), newFSSessionsCommand(g), newFSDeleteCommand(g))
 	c.AddCommand(newFSDuCommand(g), newFSLimitCommand(g), newFSUsersCommand(g))
 	c.AddCommand(newFSSnapshotCommand(g), newFSSnapshotsCommand(g), newFSModifyCommand(g), newFSTrashCommand(g), newFSRestoreCommand(g))
 	c.AddCommand(newFSExposeCommand(g), newFSBucketsCommand(g), newFSUnexposeCommand(g))
 	c.AddCommand(newFSReplicateCommand(g), newFSExportCommand(g), newFSImportCommand(g), newFSExportsCommand(g))
 	c.AddCommand(newFSCloneCommand(g), newFSNFSCommand(g))
+	c.AddCommand(filesystemListing.listCommand(g, "", "List shared filesystems", "cairn fs list --json"))
 	return c
 }
 
@@ -62,16 +63,13 @@ func addNewFilesystemFlags(c *cobra.Command, q *client.CreateFilesystemRequest) 
 	c.Flags().StringVar(&q.Key, "key", "", "KMS key alias or ID (default alias/aws/elasticfilesystem)")
 }
 
-func newFSListCommand(g *global) *cobra.Command {
-	return &cobra.Command{
-		Use: "list", Short: "List shared filesystems", Example: "  cairn fs list --json", Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			fetch := func(api *cluster) ([]client.Filesystem, error) { return api.ListFilesystems(c.Context()) }
-			return list(g, fetch, "NAME\tID\tDATA\tINODES\tSTATE\tACCOUNT", func(f *client.Filesystem) string {
-				return fmt.Sprintf("%s\t%s\t%s\t%d\t%s\t%s", f.Name, f.ID, size(f.Bytes), f.Inodes, f.State, f.Account)
-			})
-		},
-	}
+var filesystemListing = listing[client.Filesystem]{
+	fetch: func(q query) ([]client.Filesystem, error) { return q.api.ListFilesystems(q.ctx) },
+	names: func(f *client.Filesystem) []string { return []string{f.Name} },
+	heads: "NAME\tID\tDATA\tINODES\tSTATE\tACCOUNT",
+	row: func(f *client.Filesystem) string {
+		return fmt.Sprintf("%s\t%s\t%s\t%d\t%s\t%s", f.Name, f.ID, size(f.Bytes), f.Inodes, f.State, f.Account)
+	},
 }
 
 func newFSDeleteCommand(g *global) *cobra.Command {

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/spf13/cobra"
-
 	"github.com/cairn-storage/cairn/client"
 )
 
@@ -60,12 +58,4 @@ var diskListing = listing[nodeDisk]{
 		}
 		return fmt.Sprintf("%d\t%s\t%s\t%s\t%s\t%s\t%s\t%s", d.ID, d.Node, d.State, d.Health, d.Class, used, size(d.Bytes), orDash(plain(d.Path)))
 	},
-}
-
-func newZoneListCommand(g *global) *cobra.Command {
-	return &cobra.Command{Use: "list", Short: "List zones", Example: "  cairn zone list", Args: cobra.NoArgs, RunE: zoneListing.run(g)}
-}
-
-func newDiskListCommand(g *global) *cobra.Command {
-	return &cobra.Command{Use: "list", Short: "List the disks of all nodes", Example: "  cairn disk list", Args: cobra.NoArgs, RunE: diskListing.run(g)}
 }

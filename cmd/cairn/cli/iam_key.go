@@ -56,14 +56,6 @@ var accessKeyListing = listing[client.AccessKey]{
 	row:   accessKeyRow,
 }
 
-func newKeyListCommand(g *global) *cobra.Command {
-	return &cobra.Command{
-		Use: "list [ACCOUNT]", Short: "List the access keys of one account or of all accounts",
-		Example: "  cairn iam key list alice", Args: cobra.MaximumNArgs(1),
-		RunE: accessKeyListing.run(g),
-	}
-}
-
 func accessKeyRow(k *client.AccessKey) string {
 	row := fmt.Sprintf("%s\t%s\t%s", k.ID, k.Account, k.Created.Format(time.RFC3339))
 	if k.Owner == "" { // the node is of an earlier release

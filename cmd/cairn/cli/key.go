@@ -16,7 +16,7 @@ func newKeyCommand(g *global) *cobra.Command {
 	c.Example = "  cairn key create backups && cairn volume create db --size 10GiB --encrypted --key backups"
 	c.PersistentFlags().String("account", "", "account that owns the key (default root; for list, all)")
 	c.AddCommand(
-		newMasterKeyCreateCommand(g), newMasterKeyListCommand(g),
+		newMasterKeyCreateCommand(g),
 		newMasterKeyActionCommand(g, (*client.Client).RotateKMSKey, "rotate", "Rotate a key's material", `Generate new key material, which wraps all new data keys. Existing data stays
 readable and is not re-encrypted.`),
 		newMasterKeyActionCommand(g, (*client.Client).DisableKMSKey, "disable", "Disable a key and block access to the data that it protects", `Disable a key until it is enabled again. Volumes, snapshots and filesystems that it
@@ -29,6 +29,7 @@ IAM policies. Use this when an account has locked itself out. The key's grants a
 kept.`),
 		newMasterKeyDeleteCommand(g),
 	)
+	c.AddCommand(kmsKeyListing.listCommand(g, "", "List keys", "cairn key list"))
 	c.AddCommand(kmsKeyListing.showCommand(g, "KEY", "Show a key", "cairn key show backups"))
 	return c
 }
@@ -70,13 +71,6 @@ var kmsKeyListing = listing[client.KMSKey]{
 		return fmt.Sprintf("%s\t%s\t%s\t%d\t%s\t%s\t%s", k.ID, orDash(strings.Join(k.Aliases, " ")), keyState(k), k.Versions,
 			k.Created.Format(time.RFC3339), orDash(k.Account), k.RootKey)
 	},
-}
-
-func newMasterKeyListCommand(g *global) *cobra.Command {
-	return &cobra.Command{
-		Use: "list", Short: "List keys", Example: "  cairn key list", Args: cobra.NoArgs,
-		RunE: kmsKeyListing.run(g),
-	}
 }
 
 func newMasterKeyActionCommand(g *global, call func(*client.Client, context.Context, string, string) (*client.KMSKey, error), action, short, long string) *cobra.Command {

@@ -45,18 +45,27 @@ type listing[T any] struct {
 	row   func(*T) string
 }
 
-// run returns the RunE of the list command.
-func (l listing[T]) run(g *global) func(*cobra.Command, []string) error {
-	return func(c *cobra.Command, args []string) error {
-		q, err := g.query(c, args)
-		if err != nil {
-			return err
-		}
-		all, err := l.fetch(q)
-		if err != nil {
-			return err
-		}
-		return printList(g, all, l.heads, l.row)
+// listCommand returns the command that lists the items. argument is "", "NAME" or "[NAME]".
+func (l listing[T]) listCommand(g *global, argument, short, example string) *cobra.Command {
+	accepted := cobra.NoArgs
+	if strings.HasPrefix(argument, "[") {
+		accepted = cobra.MaximumNArgs(1)
+	} else if argument != "" {
+		accepted = cobra.ExactArgs(1)
+	}
+	return &cobra.Command{
+		Use: strings.TrimSpace("list " + argument), Short: short, Example: "  " + example, Args: accepted,
+		RunE: func(c *cobra.Command, args []string) error {
+			q, err := g.query(c, args)
+			if err != nil {
+				return err
+			}
+			all, err := l.fetch(q)
+			if err != nil {
+				return err
+			}
+			return printList(g, all, l.heads, l.row)
+		},
 	}
 }
 

@@ -26,9 +26,10 @@ nodes to try out failures; its gateways keep serving through the remaining nodes
 func newZoneCommand(g *global) *cobra.Command {
 	c := group("zone", "List zones, and kill or start those of cairn dev")
 	c.Example = "  cairn zone kill a && cairn status && cairn zone start a"
-	c.AddCommand(newZoneListCommand(g),
+	c.AddCommand(
 		newActCommand(g, (*client.Client).KillZone, "zone", "kill", "Stop all nodes of a zone abruptly (cairn dev only)", "a"),
 		newActCommand(g, (*client.Client).StartZone, "zone", "start", "Restart the nodes of a zone (cairn dev only)", "a"))
+	c.AddCommand(zoneListing.listCommand(g, "", "List zones", "cairn zone list"))
 	c.AddCommand(zoneListing.showCommand(g, "ZONE", "Show a zone", "cairn zone show a"))
 	return c
 }

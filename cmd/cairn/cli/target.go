@@ -20,7 +20,8 @@ func newTargetCommand(g *global) *cobra.Command {
 	c.Example = "  cairn target create thumbnails webhook https://example.com/s3-events && cairn target test thumbnails"
 	account := new(targetAccount)
 	accountFlag(c.PersistentFlags(), (*string)(account), "account whose buckets may use the target (default root; for list, all)")
-	c.AddCommand(newTargetAddCommand(g, account), newTargetListCommand(g), newTargetTestCommand(g, account), newTargetRemoveCommand(g, account))
+	c.AddCommand(newTargetAddCommand(g, account), newTargetTestCommand(g, account), newTargetRemoveCommand(g, account))
+	c.AddCommand(targetListing.listCommand(g, "", "List targets, without their secrets", "cairn target list"))
 	c.AddCommand(targetListing.showCommand(g, "NAME", "Show a target, without its secrets", "cairn target show thumbnails"))
 	return c
 }
@@ -127,13 +128,6 @@ var targetListing = listing[client.Target]{
 	row: func(t *client.Target) string {
 		return fmt.Sprintf("%s\t%s\t%s\t%s\t%s", t.Name, orDash(t.Account), t.Kind, t.Address, orDash(strings.Join(t.Secrets, " ")))
 	},
-}
-
-func newTargetListCommand(g *global) *cobra.Command {
-	return &cobra.Command{
-		Use: "list", Short: "List targets, without their secrets", Example: "  cairn target list", Args: cobra.NoArgs,
-		RunE: targetListing.run(g),
-	}
 }
 
 func newTargetTestCommand(g *global, account *targetAccount) *cobra.Command {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -13,13 +14,14 @@ func newVolumeCommand(g *global) *cobra.Command {
 	c := group("volume", "Manage block volumes and their snapshots")
 	c.Example = "  cairn volume create db --size 10GiB && cairn volume map db"
 	c.AddCommand(
-		newVolumeCreateCommand(g), newVolumeListCommand(g), newVolumeShowCommand(g),
+		newVolumeCreateCommand(g), newVolumeShowCommand(g),
 		newVolumeMapCommand(g), newVolumeUnmapCommand(g), newVolumeMappedCommand(g), newVolumeAttachCommand(g), newVolumeCertificateCommand(g),
 		newVolumeResizeCommand(g), newVolumeModifyCommand(g), newVolumeCloneCommand(g),
 		newVolumeSnapshotCommand(g), newVolumeSnapshotsCommand(g), newVolumeRevertCommand(g), newScheduleCommand(g),
 		newVolumeReserveCommand(g), newVolumeDisconnectCommand(g), newVolumeDeleteCommand(g), newVolumeRestoreCommand(g), newRetentionCommand(g),
 		newVolumeExportCommand(g), newVolumeImportCommand(g), newExportsCommand(g),
 	)
+	c.AddCommand(volumeListing.listCommand(g, "", "List volumes, including those in the recycle bin", "cairn volume list --json"))
 	return c
 }
 
@@ -136,16 +138,13 @@ short for "cairn volume create NAME --from SOURCE".`,
 	return c
 }
 
-func newVolumeListCommand(g *global) *cobra.Command {
-	return &cobra.Command{
-		Use: "list", Short: "List volumes, including those in the recycle bin", Example: "  cairn volume list --json", Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			fetch := func(api *cluster) ([]client.Volume, error) { return api.ListVolumes(c.Context()) }
-			return list(g, fetch, "NAME\tID\tSIZE\tDATA\tTYPE\tSTATE\tACCOUNT", func(v *client.Volume) string {
-				return fmt.Sprintf("%s\t%s\t%d GiB\t%s\t%s\t%s\t%s", orDash(v.Name), v.ID, v.SizeGiB, size(uint64(v.DataBytes)), v.Type, progress(v.State, v.Progress), v.Account)
-			})
-		},
-	}
+var volumeListing = listing[client.Volume]{
+	fetch: func(q query) ([]client.Volume, error) { return q.api.ListVolumes(q.ctx) },
+	names: func(v *client.Volume) []string { return []string{cmp.Or(v.Name, v.ID)} },
+	heads: "NAME\tID\tSIZE\tDATA\tTYPE\tSTATE\tACCOUNT",
+	row: func(v *client.Volume) string {
+		return fmt.Sprintf("%s\t%s\t%d GiB\t%s\t%s\t%s\t%s", orDash(v.Name), v.ID, v.SizeGiB, size(uint64(v.DataBytes)), v.Type, progress(v.State, v.Progress), v.Account)
+	},
 }
 
 // progress adds to a state how much is copied, if something is.

@@ -12,7 +12,8 @@ import (
 func newRetentionCommand(g *global) *cobra.Command {
 	c := group("retention", "Manage retention rules for the recycle bin")
 	c.Example = "  cairn volume retention create important --tag important=yes --days 30"
-	c.AddCommand(newRetentionAddCommand(g), newRetentionListCommand(g), newRetentionRemoveCommand(g))
+	c.AddCommand(newRetentionAddCommand(g), newRetentionRemoveCommand(g))
+	c.AddCommand(retentionListing.listCommand(g, "", "List retention rules", "cairn volume retention list"))
 	c.AddCommand(retentionListing.showCommand(g, "NAME", "Show a retention rule", "cairn volume retention show important"))
 	return c
 }
@@ -61,13 +62,6 @@ var retentionListing = listing[client.RetentionRule]{
 		}
 		return fmt.Sprintf("%s\t%s\t%d", x.Name, of, x.Days)
 	},
-}
-
-func newRetentionListCommand(g *global) *cobra.Command {
-	return &cobra.Command{
-		Use: "list", Short: "List retention rules", Example: "  cairn volume retention list", Args: cobra.NoArgs,
-		RunE: retentionListing.run(g),
-	}
 }
 
 func newRetentionRemoveCommand(g *global) *cobra.Command {

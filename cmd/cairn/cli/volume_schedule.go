@@ -13,7 +13,8 @@ import (
 func newScheduleCommand(g *global) *cobra.Command {
 	c := group("schedule", "Manage snapshot schedules")
 	c.Example = "  cairn volume schedule create nightly --tag backup=yes --every 24h --keep 7"
-	c.AddCommand(newScheduleAddCommand(g), newScheduleListCommand(g), newScheduleRemoveCommand(g))
+	c.AddCommand(newScheduleAddCommand(g), newScheduleRemoveCommand(g))
+	c.AddCommand(scheduleListing.listCommand(g, "", "List schedules", "cairn volume schedule list"))
 	c.AddCommand(scheduleListing.showCommand(g, "NAME", "Show a schedule", "cairn volume schedule show nightly"))
 	return c
 }
@@ -65,13 +66,6 @@ var scheduleListing = listing[client.Schedule]{
 		}
 		return fmt.Sprintf("%s\t%s=%s\t%d h\t%s", x.Name, x.TagKey, x.TagValue, x.EveryHours, keeps)
 	},
-}
-
-func newScheduleListCommand(g *global) *cobra.Command {
-	return &cobra.Command{
-		Use: "list", Short: "List schedules", Example: "  cairn volume schedule list", Args: cobra.NoArgs,
-		RunE: scheduleListing.run(g),
-	}
 }
 
 func newScheduleRemoveCommand(g *global) *cobra.Command {
