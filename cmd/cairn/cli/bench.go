@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -43,11 +44,7 @@ overwrites the data in that export.`,
 				}
 				env.Admin = api.Client
 			}
-			r, err := o.Run(c.Context(), env)
-			if r == nil {
-				return err
-			}
-			return errors.Join(g.printBench(r), err) // err is of the cleanup
+			return g.runBench(c.Context(), o.Run, env)
 		},
 	}
 	f := c.Flags()
@@ -84,6 +81,15 @@ depend on the host's current load. No cluster is needed.`,
 	}
 	c.Flags().StringVar(&dir, "dir", ".", "directory on the disk to measure")
 	return c
+}
+
+// runBench runs a benchmark, and prints its report even if the cleanup fails.
+func (g *global) runBench(ctx context.Context, run func(context.Context, suite.Env) (*suite.Report, error), env suite.Env) error {
+	r, err := run(ctx, env)
+	if r == nil {
+		return err
+	}
+	return errors.Join(g.printBench(r), err)
 }
 
 func (g *global) printBench(r *suite.Report) error {

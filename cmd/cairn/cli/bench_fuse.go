@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 
@@ -78,11 +77,7 @@ func (g *global) benchMounts(ctx context.Context, run func(context.Context, suit
 	if err != nil {
 		return err
 	}
-	r, err := run(ctx, suite.Env{Admin: api.Client, AdminFlag: g.admin, Progress: g.err})
-	if r == nil {
-		return err
-	}
-	return errors.Join(g.printBench(r), err) // err is of the cleanup
+	return g.runBench(ctx, run, suite.Env{Admin: api.Client, AdminFlag: g.admin, Progress: g.err})
 }
 
 func newBenchLoopbackCommand(g *global) *cobra.Command {

@@ -49,11 +49,7 @@ credentials file in the cluster's directory.`,
 			if err != nil {
 				return err
 			}
-			r, err := o.Run(c.Context(), suite.Env{Admin: api.Client, S3: s3, Progress: g.err})
-			if r == nil {
-				return err
-			}
-			return errors.Join(g.printBench(r), err) // err is of the cleanup
+			return g.runBench(c.Context(), o.Run, suite.Env{Admin: api.Client, S3: s3, Progress: g.err})
 		},
 	}
 	f := c.Flags()

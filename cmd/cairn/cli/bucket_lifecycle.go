@@ -63,14 +63,10 @@ func runBucketLifecycle(ctx context.Context, g *global, o lifecycleOptions, buck
 		}
 	}
 	s, err := awaitLifecycle(ctx, api, bucket, want.Sequence)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case g.json:
-		err = writeJSON(g.out, s)
-	default:
-		_, err = io.WriteString(g.out, lifecycleText(s))
 	}
+	err = writeEither(g, s, lifecycleText(s))
 	if err == nil && o.run && s.Last.Failed > 0 {
 		return fmt.Errorf("%d lifecycle actions failed; the next pass retries them", s.Last.Failed)
 	}

@@ -39,9 +39,6 @@ type devRun struct {
 
 // print writes what one needs to know to use the cell.
 func (r *devRun) print(g *global) error {
-	if g.json {
-		return writeJSON(g.out, r)
-	}
 	p := newPaint(g.out)
 	var b textBuffer
 	fmt.Fprintf(&b, "%s\n", p.bold("Cairn is running."))
@@ -54,8 +51,7 @@ func (r *devRun) print(g *global) error {
 		fmt.Fprintf(&b, "\nAccess key of the root account (shown only at the first start):\n\n  access key id      %s\n  secret access key  %s\n", r.AccessKey, r.Secret)
 	}
 	fmt.Fprintf(&b, "\nIn another shell:\n\n%s\nCtrl-C stops the cluster and keeps its data. `cairn status` shows its health.\n", r.paste())
-	_, err := g.out.Write([]byte(b.String()))
-	return err
+	return writeEither(g, r, b.String())
 }
 
 // tree shows the zones and their nodes.

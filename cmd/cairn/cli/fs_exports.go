@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"fmt"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -59,11 +58,8 @@ func (w *treeWork) listBackups(ctx context.Context, f *archiveFlags, url string)
 	if err != nil {
 		return err
 	}
-	return w.table(all, func(t *tabwriter.Writer) {
-		fmt.Fprintln(t, "BACKUP\tFILESYSTEM\tTAKEN\tDATA\tINODES\tSTATE")
-		for _, b := range all {
-			fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%d\t%s\n", b.ID, plain(b.Filesystem), b.Taken.Format(time.RFC3339), size(b.Bytes), b.Inodes, b.State)
-		}
+	return printList(w.global, all, "BACKUP\tFILESYSTEM\tTAKEN\tDATA\tINODES\tSTATE", func(b *backup.Backup) string {
+		return fmt.Sprintf("%s\t%s\t%s\t%s\t%d\t%s", b.ID, plain(b.Filesystem), b.Taken.Format(time.RFC3339), size(b.Bytes), b.Inodes, b.State)
 	})
 }
 

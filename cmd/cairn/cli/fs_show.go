@@ -25,18 +25,15 @@ profile=NAME to its options to use another one.`,
 			if err != nil {
 				return err
 			}
-			if g.json {
-				return writeJSON(g.out, struct {
-					*client.Filesystem
-					Fstab string `json:"fstab,omitempty"`
-				}{f, fstabLine(f)})
-			}
-			printTable(g.out, func(w *tabwriter.Writer) {
+			shown := struct {
+				*client.Filesystem
+				Fstab string `json:"fstab,omitempty"`
+			}{f, fstabLine(f)}
+			return g.table(shown, func(w *tabwriter.Writer) {
 				for _, row := range fsRows(f) {
 					fmt.Fprintf(w, "%s\t%s\n", row[0], row[1])
 				}
 			})
-			return nil
 		}),
 	}
 }

@@ -23,15 +23,11 @@ created, or to which that link was last moved.`,
 			if err != nil {
 				return err
 			}
-			if g.json {
-				return writeJSON(g.out, s)
-			}
-			fmt.Fprintf(g.out, "%s in %d inodes", size(s.Bytes), s.Inodes)
+			text := treeSize(s.Bytes, s.Inodes)
 			if s.FileLimits != (client.FileLimits{}) {
-				fmt.Fprintf(g.out, "; limits: %s, %s", limited(s.MaxBytes, size), limited(s.MaxInodes, count))
+				text += fmt.Sprintf("; limits: %s, %s", limited(s.MaxBytes, size), limited(s.MaxInodes, count))
 			}
-			_, err = fmt.Fprintln(g.out)
-			return err
+			return g.result(s, text)
 		}),
 	}
 }
@@ -77,14 +73,7 @@ quota it fails with "No space left on device".`,
 			if q.MaxBytes == nil && q.MaxInodes == nil {
 				return usagef("--data or --inodes is required (see `%s --help`)", c.CommandPath())
 			}
-			api, err := g.client()
-			if err != nil {
-				return err
-			}
-			if err := api.UpdateFileLimits(c.Context(), name, q); err != nil {
-				return err
-			}
-			return g.result(okResult, "set the quota of "+args[0])
+			return g.act("set the quota of "+args[0], func(api *cluster) error { return api.UpdateFileLimits(c.Context(), name, q) })
 		},
 	}
 	c.Flags().StringVar(&data, "data", "", "maximum size, such as 10GiB; 0 means no limit (default unchanged)")

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/node/health"
 )
 
 // renderStatus writes a status for people. It is pure: times are relative to the
@@ -112,14 +113,7 @@ func renderNode(w *tabwriter.Writer, s *client.Status, zone string, n client.Nod
 }
 
 func leadNames(groups []uint32) string {
-	var names []string
-	for _, g := range groups {
-		name := "root"
-		if g != 0 {
-			name = fmt.Sprintf("meta %d", g)
-		}
-		names = append(names, name)
-	}
+	names := namesOf(groups, health.GroupName)
 	slices.Sort(names)
 	return strings.Join(names, ", ")
 }
@@ -153,10 +147,7 @@ func renderMetadata(b *textBuffer, s *client.Status) {
 	printTable(b, func(w *tabwriter.Writer) {
 		fmt.Fprintln(w, "METADATA\tLEADER\tREPLICAS\tNOW")
 		for _, g := range s.Metadata.Groups {
-			leader := g.Leader
-			if leader == "" {
-				leader = "none"
-			}
+			leader := cmp.Or(g.Leader, "none")
 			var nodes []string
 			for _, r := range g.Replicas {
 				name := r.Node

@@ -112,15 +112,10 @@ func (g *global) createVolume(c *cobra.Command, f *volumeFlags) error {
 	if err != nil {
 		return err
 	}
-	if g.json {
-		return writeJSON(g.out, v)
-	}
 	if v.State == "creating" {
-		_, err = fmt.Fprintf(g.out, "creating %s (%s), %d GiB: its data is being copied; `cairn volume show %s` shows the progress\n", v.Name, v.ID, v.SizeGiB, v.Name)
-		return err
+		return g.resultf(v, "creating %s (%s), %d GiB: its data is being copied; `cairn volume show %s` shows the progress", v.Name, v.ID, v.SizeGiB, v.Name)
 	}
-	_, err = fmt.Fprintf(g.out, "created %s (%s), %d GiB; use it with `cairn volume attach %s`\n", v.Name, v.ID, v.SizeGiB, v.Name)
-	return err
+	return g.resultf(v, "created %s (%s), %d GiB; use it with `cairn volume attach %s`", v.Name, v.ID, v.SizeGiB, v.Name)
 }
 
 func newVolumeCloneCommand(g *global) *cobra.Command {

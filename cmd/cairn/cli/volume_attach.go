@@ -39,10 +39,7 @@ certificate".`,
 				return err
 			}
 			lines.Hosts = v.NBDHosts
-			if g.json {
-				return writeJSON(g.out, lines)
-			}
-			return lines.print(g)
+			return writeEither(g, lines, lines.render())
 		},
 	}
 }
@@ -84,7 +81,7 @@ func attachLines(uri, dir string) (*clientLines, error) {
 	}, nil
 }
 
-func (l *clientLines) print(g *global) error {
+func (l *clientLines) render() string {
 	var b textBuffer
 	fmt.Fprintf(&b, "As a local block device (requires root and the nbd module):\n\n  %s\n  %s\n\n", l.Disk, l.DiskOff)
 	fmt.Fprintf(&b, "As a disk of a virtual machine:\n\n  %s\n\nAs a file:\n\n  %s\n", l.VM, l.File)
@@ -100,8 +97,7 @@ later. The device keeps working with -C 2 and a TCP load balancer in front of se
 			fmt.Fprintf(&b, "  %s cairn\n", host)
 		}
 	}
-	_, err := g.out.Write([]byte(b.String()))
-	return err
+	return b.String()
 }
 
 // resized says how clients that are connected see a volume's new size. QEMU calls the

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -44,11 +43,8 @@ func newExportsListCommand(g *global) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return g.table(all, func(w *tabwriter.Writer) {
-			fmt.Fprintln(w, "SNAPSHOT\tVOLUME\tTAKEN\tSIZE\tDATA\tSTATE\tDESCRIPTION")
-			for _, x := range all {
-				fmt.Fprintf(w, "%s\t%s\t%s\t%d GiB\t%s\t%s\t%s\n", x.Export, cmp.Or(x.Name, x.Volume), x.Taken.Format(time.RFC3339), x.SizeGiB, size(uint64(x.Data)), x.State, x.Description)
-			}
+		return printList(g, all, "SNAPSHOT\tVOLUME\tTAKEN\tSIZE\tDATA\tSTATE\tDESCRIPTION", func(x *transfer.Entry) string {
+			return fmt.Sprintf("%s\t%s\t%s\t%d GiB\t%s\t%s\t%s", x.Export, cmp.Or(x.Name, x.Volume), x.Taken.Format(time.RFC3339), x.SizeGiB, size(uint64(x.Data)), x.State, x.Description)
 		})
 	})
 }
