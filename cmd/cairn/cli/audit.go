@@ -18,10 +18,9 @@ import (
 )
 
 type auditOptions struct {
-	account, since, until, user, accessKey, name, service, resource string
-
-	errors, changes bool
-	limit           int
+	client.AuditQuery
+	since, until, service string
+	limit                 int
 }
 
 func newAuditCommand(g *global) *cobra.Command {
@@ -38,16 +37,16 @@ this CLI and calls from unidentified callers are logged in the root account. Wit
 		RunE: func(c *cobra.Command, _ []string) error { return runAudit(c.Context(), g, &o) },
 	}
 	f := c.Flags()
-	f.StringVar(&o.account, "account", "", "account name or 12-digit ID (default root)")
+	f.StringVar(&o.Account, "account", "", "account name or 12-digit ID (default root)")
 	f.StringVar(&o.since, "since", "", "earliest time: an age (90m, 7d), a UTC date or an RFC 3339 time (default no limit)")
 	f.StringVar(&o.until, "until", "", "latest time, in the same formats (default now)")
-	f.StringVar(&o.user, "user", "", "user or session name; root for the account's own keys (default all)")
-	f.StringVar(&o.accessKey, "access-key", "", "access key that signed the call (default all)")
-	f.StringVar(&o.name, "name", "", "operation, such as CreateUser (default all)")
+	f.StringVar(&o.User, "user", "", "user or session name; root for the account's own keys (default all)")
+	f.StringVar(&o.AccessKey, "access-key", "", "access key that signed the call (default all)")
+	f.StringVar(&o.Name, "name", "", "operation, such as CreateUser (default all)")
 	f.StringVar(&o.service, "service", "", "service, such as s3, iam or cairn (default all)")
-	f.StringVar(&o.resource, "resource", "", "resource ARN, or the name or ID at its end (default all)")
-	f.BoolVar(&o.errors, "errors", false, "show only denied and failed calls")
-	f.BoolVar(&o.changes, "changes", false, "omit read-only calls")
+	f.StringVar(&o.Resource, "resource", "", "resource ARN, or the name or ID at its end (default all)")
+	f.BoolVar(&o.ErrorsOnly, "errors", false, "show only denied and failed calls")
+	f.BoolVar(&o.ChangesOnly, "changes", false, "omit read-only calls")
 	f.IntVar(&o.limit, "limit", 50, "maximum number of records")
 	return c
 }
@@ -66,10 +65,7 @@ func moment(s string, now time.Time) (time.Time, error) {
 }
 
 func (o *auditOptions) query() (q client.AuditQuery, err error) {
-	q = client.AuditQuery{
-		Account: o.account, User: o.user, AccessKey: o.accessKey, Name: o.name, Resource: o.resource,
-		ErrorsOnly: o.errors, ChangesOnly: o.changes,
-	}
+	q = o.AuditQuery
 	if o.service != "" {
 		q.Source = audit.Source(strings.TrimSuffix(o.service, ".amazonaws.com"))
 	}

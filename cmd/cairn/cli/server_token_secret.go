@@ -6,12 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/kube"
+	"github.com/cairn-storage/cairn/internal/parallel"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/pki"
@@ -84,17 +84,14 @@ func (s tokenSecret) checkBootstrap(ctx context.Context, cfg *config.Config) err
 	}
 	dialing, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
-	var dials sync.WaitGroup
-	var answered atomic.Bool
-	for _, addr := range addrs {
-		dials.Go(func() {
-			if conn, err := new(net.Dialer).DialContext(dialing, "tcp", addr); err == nil {
-				answered.Store(true)
-				conn.Close()
-			}
-		})
-	}
-	if dials.Wait(); answered.Load() {
+	answered := parallel.Map(len(addrs), addrs, func(addr string) bool {
+		conn, err := new(net.Dialer).DialContext(dialing, "tcp", addr)
+		if err == nil {
+			conn.Close()
+		}
+		return err == nil
+	})
+	if slices.Contains(answered, true) {
 		return fmt.Errorf("%s has no token, but other nodes run", s)
 	}
 	return ctx.Err()

@@ -12,11 +12,8 @@ import (
 	"github.com/cairn-storage/cairn/internal/retry"
 )
 
-// statusOptions are the flags of `cairn status`.
-type statusOptions struct{ watch time.Duration }
-
 func newStatusCommand(g *global) *cobra.Command {
-	o := statusOptions{}
+	var watch time.Duration
 	c := &cobra.Command{
 		Use:   "status",
 		Short: "Show the cluster's health",
@@ -25,23 +22,23 @@ still survive, the progress of background work, and each current problem with a
 suggested fix.`,
 		Example: "  cairn status\n  cairn status --watch 2s\n  cairn status --json | jq .verdict",
 		Args:    cobra.NoArgs,
-		RunE:    g.connected(func(c *cobra.Command, api *cluster, _ []string) error { return runStatus(c.Context(), g, api, o) }),
+		RunE:    g.connected(func(c *cobra.Command, api *cluster, _ []string) error { return runStatus(c.Context(), g, api, watch) }),
 	}
-	c.Flags().DurationVar(&o.watch, "watch", 0, "refresh at this interval until interrupted (default print once)")
+	c.Flags().DurationVar(&watch, "watch", 0, "refresh at this interval until interrupted (default print once)")
 	return c
 }
 
-func runStatus(ctx context.Context, g *global, api *cluster, o statusOptions) error {
+func runStatus(ctx context.Context, g *global, api *cluster, watch time.Duration) error {
 	p := newPaint(g.out)
 	for {
 		s, err := api.Status(ctx)
 		if err != nil {
 			return err
 		}
-		if err := showStatus(g, p, s, o.watch > 0); err != nil || o.watch <= 0 {
+		if err := showStatus(g, p, s, watch > 0); err != nil || watch <= 0 {
 			return err
 		}
-		if retry.Sleep(ctx, o.watch) != nil {
+		if retry.Sleep(ctx, watch) != nil {
 			return nil
 		}
 	}

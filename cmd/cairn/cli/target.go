@@ -12,21 +12,17 @@ import (
 	"github.com/cairn-storage/cairn/internal/cmderr"
 )
 
-// targetAccount is the flag --account of the commands about targets.
-type targetAccount string
-
 func newTargetCommand(g *global) *cobra.Command {
 	c := group("target", "Manage destinations for S3 events and replication")
 	c.Example = "  cairn target create thumbnails webhook https://example.com/s3-events && cairn target test thumbnails"
-	account := new(targetAccount)
-	accountFlag(c.PersistentFlags(), (*string)(account), "account whose buckets may use the target (default root; for list, all)")
-	c.AddCommand(newTargetAddCommand(g, account), newTargetTestCommand(g, account), newTargetRemoveCommand(g, account))
+	accountFlag(c.PersistentFlags(), new(string), "account whose buckets may use the target (default root; for list, all)")
+	c.AddCommand(newTargetAddCommand(g), newTargetTestCommand(g), newTargetRemoveCommand(g))
 	c.AddCommand(targetListing.listCommand(g, "", "List targets, without their secrets", "cairn target list"))
 	c.AddCommand(targetListing.showCommand(g, "NAME", "Show a target, without its secrets", "cairn target show thumbnails"))
 	return c
 }
 
-func newTargetAddCommand(g *global, account *targetAccount) *cobra.Command {
+func newTargetAddCommand(g *global) *cobra.Command {
 	var secrets, ca string
 	var req client.CreateTargetRequest
 	c := &cobra.Command{
@@ -58,7 +54,7 @@ url=. Non-public addresses must be allowed by the egress_allow setting.`,
 			if err != nil {
 				return err
 			}
-			t, err := api.CreateTarget(c.Context(), string(*account), req)
+			t, err := api.CreateTarget(c.Context(), inAccount(c), req)
 			if err != nil {
 				return err
 			}
@@ -130,25 +126,25 @@ var targetListing = listing[client.Target]{
 	},
 }
 
-func newTargetTestCommand(g *global, account *targetAccount) *cobra.Command {
+func newTargetTestCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use: "test NAME", Short: "Test a target from the node that receives the request",
 		Long: `Test a target from the node that receives the request. An event target is sent an
 s3:TestEvent.`,
 		Example: "  cairn target test thumbnails", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return g.act(args[0]+" works", func(api *cluster) error { return api.TestTarget(c.Context(), string(*account), args[0]) })
+			return g.act(args[0]+" works", func(api *cluster) error { return api.TestTarget(c.Context(), inAccount(c), args[0]) })
 		},
 	}
 }
 
-func newTargetRemoveCommand(g *global, account *targetAccount) *cobra.Command {
+func newTargetRemoveCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use: "delete NAME", Short: "Delete a target",
 		Long:    `Remove a target. Buckets that still refer to it treat it as unreachable.`,
 		Example: "  cairn target delete thumbnails", Args: cobra.ExactArgs(1),
 		RunE: g.connected(func(c *cobra.Command, api *cluster, args []string) error {
-			if err := api.DeleteTarget(c.Context(), string(*account), args[0]); err != nil || !g.json {
+			if err := api.DeleteTarget(c.Context(), inAccount(c), args[0]); err != nil || !g.json {
 				return err
 			}
 			return writeJSON(g.out, okResult)

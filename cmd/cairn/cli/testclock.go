@@ -5,6 +5,8 @@ import (
 	"os"
 	"sync/atomic"
 	"time"
+
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 // testClockFlag names a file with a duration by which the node's system clock is ahead. If
@@ -27,12 +29,8 @@ func (p *process) clock(ctx context.Context) func() time.Time {
 	}
 	read()
 	p.running.Go(func() {
-		for tick := time.Tick(200 * time.Millisecond); ; read() {
-			select {
-			case <-tick:
-			case <-ctx.Done():
-				return
-			}
+		for retry.Sleep(ctx, 200*time.Millisecond) == nil {
+			read()
 		}
 	})
 	return func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }

@@ -22,12 +22,12 @@ for "cairn volume reserve" and for EC2 attachments. If the node uses nbd_tls, th
 commands expect client certificates in /etc/pki/libnbd; see "cairn volume
 certificate".`,
 		Example: "  cairn volume attach db", Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
+		RunE: g.connected(func(c *cobra.Command, api *cluster, args []string) error {
 			name, rest := args[0], ""
 			if i := strings.IndexAny(name, "@:"); i >= 0 {
 				name, rest = name[:i], name[i:]
 			}
-			v, err := g.getVolume(c, name)
+			v, err := api.GetVolume(c.Context(), name)
 			if err != nil {
 				return err
 			}
@@ -40,7 +40,7 @@ certificate".`,
 			}
 			lines.Hosts = v.NBDHosts
 			return writeEither(g, lines, lines.render())
-		},
+		}),
 	}
 }
 

@@ -12,20 +12,11 @@ import (
 	"github.com/cairn-storage/cairn/client"
 )
 
-// getVolume asks for one volume.
-func (g *global) getVolume(c *cobra.Command, name string) (*client.Volume, error) {
-	api, err := g.client()
-	if err != nil {
-		return nil, err
-	}
-	return api.GetVolume(c.Context(), name)
-}
-
 func newVolumeShowCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use: "show VOLUME", Short: "Show a volume's details", Example: "  cairn volume show db", Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			v, err := g.getVolume(c, args[0])
+		RunE: g.connected(func(c *cobra.Command, api *cluster, args []string) error {
+			v, err := api.GetVolume(c.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -36,7 +27,7 @@ func newVolumeShowCommand(g *global) *cobra.Command {
 					}
 				}
 			})
-		},
+		}),
 	}
 }
 
