@@ -34,17 +34,13 @@ func (h bucketHandler) measurableBuckets(r *http.Request, n *node.Node) (any, er
 }
 
 func (h bucketHandler) bucketUsage(r *http.Request, n *node.Node) (any, error) {
-	const op = "measure bucket"
-	b, err := bucket.NewRegistry(n.Store()).Read(r.Context(), r.PathValue("bucket"))
+	b, err := measurableBucket(r, n)
 	if err != nil {
 		return nil, err
 	}
-	if b.Has(bucket.FieldDirectory) {
-		return nil, &store.Error{Op: op, Kind: store.KindInvalid, Resource: b.Name, Hint: "the bucket is a directory of a filesystem; use `cairn fs du`"}
-	}
 	cursor, err := hex.DecodeString(r.URL.Query().Get("cursor"))
 	if err != nil {
-		return nil, &store.Error{Op: op, Kind: store.KindInvalid, Resource: "cursor", Err: err}
+		return nil, &store.Error{Op: opMeasureBucket, Kind: store.KindInvalid, Resource: "cursor", Err: err}
 	}
 	view, began := n.Root().View(), time.Now()
 	meter := usage.Meter{Objects: machine.NewClient(n.Store()), Locate: locator(view), Now: began, Day: cmp.Or(h.day, 24*time.Hour)}

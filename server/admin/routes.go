@@ -191,9 +191,9 @@ func (h kmsHandler) register(m authorizingMux) {
 
 func (h targetHandler) register(m authorizingMux) {
 	m.HandleFunc("GET /v1/targets", answer(h.listTargets))
-	m.HandleFunc("POST /v1/targets", answerBody(h.addTarget))
-	m.HandleFunc("POST /v1/targets/{name}/test", answer(h.testTarget))
-	m.HandleFunc("DELETE /v1/targets/{name}", answer(h.removeTarget))
+	m.HandleFunc("POST /v1/targets", answerBodyFor(h.findAccount, h.addTarget))
+	m.HandleFunc("POST /v1/targets/{name}/test", answerFor(h.findAccount, h.testTarget))
+	m.HandleFunc("DELETE /v1/targets/{name}", answerFor(h.findAccount, h.removeTarget))
 }
 
 func (h migrationHandler) register(m authorizingMux) {
@@ -207,7 +207,7 @@ func (h bucketHandler) register(m authorizingMux) {
 	m.HandleFunc("DELETE /v1/buckets/{bucket}", answer(h.deleteBucket))
 	m.HandleFunc("GET /v1/usage/buckets", answerFor(h.nodes.findReady, h.measurableBuckets))
 	m.HandleFunc("GET /v1/usage/buckets/{bucket}", answerFor(h.nodes.findReady, h.bucketUsage))
-	m.HandleFunc("GET /v1/buckets/{bucket}/size", answer(h.bucketSize))
+	m.HandleFunc("GET /v1/buckets/{bucket}/size", answerFor(h.nodes.findReady, h.bucketSize))
 	m.HandleFunc("GET /v1/buckets/{bucket}/replication", answerFor(h.nodes.findReady, h.bucketReplication))
 	m.HandleFunc("POST /v1/buckets/{bucket}/replication/retry", answer(h.retryReplication))
 }

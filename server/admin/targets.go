@@ -18,6 +18,10 @@ type targetHandler struct {
 	probe   targets.Probe
 }
 
+func (h targetHandler) findAccount(r *http.Request) (iam.Account, error) {
+	return accountOfQuery(r, h.users)
+}
+
 // probeTime bounds the test of a target.
 const probeTime = 30 * time.Second
 
@@ -51,28 +55,16 @@ type TargetRequest struct {
 	Replace bool `json:"replace,omitempty"`
 }
 
-func (h targetHandler) addTarget(r *http.Request, body TargetRequest) (any, error) {
-	u, err := accountOfQuery(r, h.users)
-	if err != nil {
-		return nil, err
-	}
+func (h targetHandler) addTarget(r *http.Request, u iam.Account, body TargetRequest) (any, error) {
 	i, err := h.targets.Add(r.Context(), u.CanonicalID, body.Spec, body.Replace)
 	return targetOf(i, u.Name), err
 }
 
-func (h targetHandler) removeTarget(r *http.Request) (any, error) {
-	u, err := accountOfQuery(r, h.users)
-	if err != nil {
-		return nil, err
-	}
+func (h targetHandler) removeTarget(r *http.Request, u iam.Account) (any, error) {
 	return OK{true}, h.targets.Remove(r.Context(), u.CanonicalID, r.PathValue("name"))
 }
 
-func (h targetHandler) testTarget(r *http.Request) (any, error) {
-	u, err := accountOfQuery(r, h.users)
-	if err != nil {
-		return nil, err
-	}
+func (h targetHandler) testTarget(r *http.Request, u iam.Account) (any, error) {
 	t, err := h.targets.Open(r.Context(), u.CanonicalID, r.PathValue("name"))
 	if err != nil {
 		return nil, err
