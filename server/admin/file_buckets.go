@@ -31,14 +31,7 @@ func (h fileHandler) exposeFilesystem(r *http.Request, f *catalog.Filesystem, q 
 
 func (h fileHandler) filesystemBuckets(r *http.Request, f *catalog.Filesystem) (any, error) {
 	all, err := h.files.Buckets(r.Context(), f)
-	if err != nil {
-		return nil, err
-	}
-	out := []client.FilesystemBucket{}
-	for i := range all {
-		out = append(out, bucketOf(&all[i]))
-	}
-	return out, nil
+	return viewsOf(all, bucketOf), err
 }
 
 func (h fileHandler) unexposeFilesystem(r *http.Request, f *catalog.Filesystem) (any, error) {

@@ -10,11 +10,7 @@ import (
 
 func (h fileHandler) listShares(_ *http.Request, f *catalog.Filesystem) (any, error) {
 	all, err := share.List(f)
-	out := []client.Share{}
-	for _, x := range all {
-		out = append(out, client.Share(x))
-	}
-	return out, err
+	return viewsOf(all, func(x *share.Share) client.Share { return client.Share(*x) }), err
 }
 
 func (h fileHandler) createShare(r *http.Request, f *catalog.Filesystem, q client.CreateShareRequest) (any, error) {

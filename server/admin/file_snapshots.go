@@ -31,11 +31,7 @@ func (h fileHandler) listFilesystemSnapshots(r *http.Request, f *catalog.Filesys
 	if err != nil {
 		return nil, err
 	}
-	out := []client.FilesystemSnapshot{}
-	for i := range l.List {
-		out = append(out, filesystemSnapshotOf(&l.List[i]))
-	}
-	return out, nil
+	return viewsOf(l.List, filesystemSnapshotOf), nil
 }
 
 func (h fileHandler) deleteFilesystemSnapshot(r *http.Request, f *catalog.Filesystem) (any, error) {

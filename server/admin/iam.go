@@ -16,7 +16,7 @@ func accountOf(u iam.Account) client.Account {
 	return client.Account{Name: u.Name, CanonicalID: u.CanonicalID, AccountID: iam.AccountID(u.CanonicalID), Created: u.Created.Std(), Removing: u.Removing}
 }
 
-func keyOf(k iam.Key) client.AccessKey {
+func keyOf(k *iam.Key) client.AccessKey {
 	owner := "root"
 	if k.User != "" {
 		owner = "user/" + k.User
@@ -81,11 +81,7 @@ func (h accessKeyHandler) listKeys(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := []client.AccessKey{}
-	for _, k := range list {
-		out = append(out, keyOf(k))
-	}
-	return recordingOf(r).check.visibleKeys(out)
+	return recordingOf(r).check.visibleKeys(viewsOf(list, keyOf))
 }
 
 // keyBody is the request for a new access key or MFA device.
@@ -95,7 +91,7 @@ type keyBody struct {
 
 func (h accessKeyHandler) addKey(r *http.Request, body keyBody) (any, error) {
 	k, err := h.users.CreateKey(r.Context(), body.Account)
-	return keyOf(k), err
+	return keyOf(&k), err
 }
 
 func (h accessKeyHandler) importKey(r *http.Request, req client.ImportAccessKeyRequest) (any, error) {
@@ -107,7 +103,7 @@ func (h accessKeyHandler) importKey(r *http.Request, req client.ImportAccessKeyR
 	}
 	k, err := h.users.AddKey(r.Context(), req.Account, req.ID, req.Secret)
 	k.Secret = ""
-	return keyOf(k), err
+	return keyOf(&k), err
 }
 
 func (h accessKeyHandler) removeKey(r *http.Request) (any, error) {

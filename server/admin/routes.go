@@ -413,3 +413,12 @@ func readBody(r *http.Request, v any) error {
 	}
 	return nil
 }
+
+// viewsOf converts each item of a list. The result is never nil, so its JSON is always an array.
+func viewsOf[T, V any](items []T, view func(*T) V) []V {
+	views := make([]V, len(items))
+	for i := range items {
+		views[i] = view(&items[i])
+	}
+	return views
+}

@@ -23,11 +23,7 @@ func (h signerHandler) signedBucket(r *http.Request) (*bucket.Bucket, error) {
 
 func (h signerHandler) signers(r *http.Request, b *bucket.Bucket) (any, error) {
 	all, err := signedurl.Signers.Of(b)
-	out := []client.Signer{}
-	for _, e := range all {
-		out = append(out, signerOf(b, e))
-	}
-	return out, err
+	return viewsOf(all, func(e *bucket.Entry[signedurl.Signer]) client.Signer { return signerOf(b, *e) }), err
 }
 
 func (h signerHandler) addSigner(r *http.Request, b *bucket.Bucket, body client.CreateSignerRequest) (any, error) {

@@ -42,11 +42,7 @@ func (h targetHandler) listTargets(r *http.Request) (any, error) {
 		return nil, err
 	}
 	list, err := h.targets.List(r.Context(), only.CanonicalID)
-	out := []client.Target{}
-	for _, i := range list {
-		out = append(out, targetOf(i, names[i.Owner]))
-	}
-	return out, err
+	return viewsOf(list, func(i *targets.Info) client.Target { return targetOf(*i, names[i.Owner]) }), err
 }
 
 // TargetRequest asks for a target.
