@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"path/filepath"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -169,8 +168,7 @@ func (s *Server) Addresses() (a Addresses) {
 		a.NFS = s.files.NFS.Addr
 	}
 	if s.s3 != nil {
-		host, _, _ := net.SplitHostPort(s.cfg.Settings.Advertise)
-		a.S3 = s.s3.URLAt(host)
+		a.S3 = s.s3.URLAt(s.advertisedHost())
 	}
 	return a
 }

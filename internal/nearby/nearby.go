@@ -10,10 +10,11 @@ import (
 	"math/rand/v2"
 	"net"
 	"slices"
-	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/cairn-storage/cairn/internal/parallel"
 )
 
 const (
@@ -99,12 +100,8 @@ func (f *Finder) Nearer(ctx context.Context, inUse string, candidates []string) 
 // search measures some of the candidates, which it shuffles.
 func (f *Finder) search(ctx context.Context, own time.Duration, candidates []string) (nearer []string, shortest time.Duration) {
 	rand.Shuffle(len(candidates), func(i, j int) { candidates[i], candidates[j] = candidates[j], candidates[i] })
-	times := make([]time.Duration, min(len(candidates), maxCandidates))
-	var running sync.WaitGroup
-	for i := range times {
-		running.Go(func() { times[i] = f.measure(ctx, candidates[i]) })
-	}
-	running.Wait()
+	candidates = candidates[:min(len(candidates), maxCandidates)]
+	times := parallel.Map(len(candidates), candidates, func(address string) time.Duration { return f.measure(ctx, address) })
 	shortest = own
 	for _, t := range times {
 		if t != 0 {

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/parallel"
 	"github.com/cairn-storage/cairn/internal/rollcall"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -53,26 +54,23 @@ func (t *targetFinder) ask(ctx context.Context) (all []target) {
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
 	var mu sync.Mutex
-	var asked sync.WaitGroup
-	for _, process := range t.peers.Everyone() {
-		asked.Go(func() {
-			ctx, cancel := rollcall.Context(ctx, t.peers, process)
-			defer cancel()
-			m, err := t.peers.Call(ctx, process, store.KindFile, []byte{addressFormat})
-			defer m.Release()
-			if err != nil || len(m.Head) < 2 || m.Head[0] != addressFormat {
-				return
-			}
-			x := target{addr: string(m.Head[1:])}
-			if m.Body != nil {
-				x.zone = string(bytes.Join(m.Body.Parts(), nil))
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			all = append(all, x)
-		})
-	}
-	asked.Wait()
+	processes := t.peers.Everyone()
+	parallel.Do(len(processes), processes, func(process string) {
+		ctx, cancel := rollcall.Context(ctx, t.peers, process)
+		defer cancel()
+		m, err := t.peers.Call(ctx, process, store.KindFile, []byte{addressFormat})
+		defer m.Release()
+		if err != nil || len(m.Head) < 2 || m.Head[0] != addressFormat {
+			return
+		}
+		x := target{addr: string(m.Head[1:])}
+		if m.Body != nil {
+			x.zone = string(bytes.Join(m.Body.Parts(), nil))
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		all = append(all, x)
+	})
 	return all
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/parallel"
 	"github.com/cairn-storage/cairn/node/rpc"
 )
 
@@ -73,22 +74,19 @@ func (in *Inspector) Trace(ctx context.Context, q client.TraceQuery) *client.Tra
 	defer cancel()
 	all := &client.Trace{Requests: []client.TracedRequest{}, Silent: []string{}}
 	var mu sync.Mutex
-	var wg sync.WaitGroup
-	for _, m := range in.members() {
-		wg.Go(func() {
-			found, err := askWith(ctx, in, m, rpc.InspectTrace, q, in.tracer.latest)
-			mu.Lock()
-			defer mu.Unlock()
-			if err != nil {
-				all.Silent = append(all.Silent, m.name)
-			}
-			for _, r := range found {
-				r.Node = m.name
-				all.Requests = append(all.Requests, r)
-			}
-		})
-	}
-	wg.Wait()
+	members := in.members()
+	parallel.Do(len(members), members, func(m member) {
+		found, err := askWith(ctx, in, m, rpc.InspectTrace, q, in.tracer.latest)
+		mu.Lock()
+		defer mu.Unlock()
+		if err != nil {
+			all.Silent = append(all.Silent, m.name)
+		}
+		for _, r := range found {
+			r.Node = m.name
+			all.Requests = append(all.Requests, r)
+		}
+	})
 	slices.Sort(all.Silent)
 	slices.SortStableFunc(all.Requests, func(a, b client.TracedRequest) int { return b.Time.Compare(a.Time) })
 	all.Requests = all.Requests[:min(len(all.Requests), traceShown)]

@@ -2,8 +2,9 @@ package keyguard
 
 import (
 	"context"
-	"sync"
+	"slices"
 
+	"github.com/cairn-storage/cairn/internal/parallel"
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/fabric"
@@ -26,22 +27,15 @@ func PeersOf(n *node.Node) func(context.Context) []Peer {
 	return func(ctx context.Context) []Peer {
 		ctx, cancel := context.WithTimeout(ctx, health.AskTime)
 		defer cancel()
-		rows := n.Root().View().Nodes()
-		peers := make([]Peer, 0, len(rows))
-		var asking sync.WaitGroup
-		for _, row := range rows {
+		others := slices.DeleteFunc(slices.Clone(n.Root().View().Nodes()), func(row *pb.NodeRow) bool { return placement.NodeID(row.Id) == n.ID() })
+		return parallel.Map(len(others), others, func(row *pb.NodeRow) Peer {
 			id := placement.NodeID(row.Id)
-			if id == n.ID() {
-				continue
-			}
-			peers = append(peers, Peer{Name: row.Name, Old: version.Cluster(row.MaxVersion) < version.V4})
-			p := &peers[len(peers)-1]
+			p := Peer{Name: row.Name, Old: version.Cluster(row.MaxVersion) < version.V4}
 			if state, _ := n.Root().Live().Node(id); state != root.Down {
-				asking.Go(func() { p.Report = ask(ctx, n.Fabric(), id) })
+				p.Report = ask(ctx, n.Fabric(), id)
 			}
-		}
-		asking.Wait()
-		return peers
+			return p
+		})
 	}
 }
 
