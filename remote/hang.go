@@ -3,6 +3,7 @@ package remote
 import (
 	"context"
 	"net/http"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -85,13 +86,8 @@ func (c *Client) hangs(ctx context.Context, node string) bool {
 	}
 }
 
-func (c *Client) others(node string) (out []string) {
-	for _, n := range c.Nodes() {
-		if n != node {
-			out = append(out, n)
-		}
-	}
-	return out
+func (c *Client) others(node string) []string {
+	return slices.DeleteFunc(slices.Clone(c.Nodes()), func(n string) bool { return n == node })
 }
 
 // knock asks a node for anything, and tells when it has answered. It has

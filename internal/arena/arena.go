@@ -99,12 +99,7 @@ func (c *class) growLocked(id int) {
 	if old := spans.Load(); old != nil {
 		all = slices.Clone(*old)
 	}
-	i, _ := slices.BinarySearchFunc(all, s.base, func(e *span, p uintptr) int {
-		if e.base < p {
-			return -1
-		}
-		return 1
-	})
+	i, _ := slices.BinarySearchFunc(all, s.base, compareBase)
 	all = slices.Insert(all, i, s)
 	spans.Store(&all)
 }

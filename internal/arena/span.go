@@ -1,6 +1,7 @@
 package arena
 
 import (
+	"cmp"
 	"slices"
 	"unsafe"
 
@@ -51,15 +52,7 @@ func address(b []byte) uintptr { return uintptr(unsafe.Pointer(unsafe.SliceData(
 
 // findSpan returns the span that holds address p, or nil. spans is sorted.
 func findSpan(spans []*span, p uintptr) *span {
-	i, found := slices.BinarySearchFunc(spans, p, func(s *span, p uintptr) int {
-		switch {
-		case s.base > p:
-			return 1
-		case s.base < p:
-			return -1
-		}
-		return 0
-	})
+	i, found := slices.BinarySearchFunc(spans, p, compareBase)
 	if !found {
 		i--
 	}
@@ -68,3 +61,5 @@ func findSpan(spans []*span, p uintptr) *span {
 	}
 	return spans[i]
 }
+
+func compareBase(s *span, p uintptr) int { return cmp.Compare(s.base, p) }

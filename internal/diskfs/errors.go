@@ -2,6 +2,7 @@ package diskfs
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -31,15 +32,7 @@ func Transient(err error) bool {
 }
 
 func isAny(err error, targets ...error) bool {
-	if err == nil {
-		return false
-	}
-	for _, target := range targets {
-		if errors.Is(err, target) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(targets, func(target error) bool { return errors.Is(err, target) })
 }
 
 // retryPause is the time between two attempts of [RetryWhile].

@@ -1,6 +1,7 @@
 package filebucket
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"encoding/json"
@@ -219,10 +220,7 @@ func (b *bucket) uploads(ctx context.Context, ns store.NS) (all []objects.Upload
 		from = page.Next
 	}
 	slices.SortFunc(all, func(a, b objects.UploadEntry) int {
-		if c := strings.Compare(a.Key, b.Key); c != 0 {
-			return c
-		}
-		return slices.Compare(a.ID[:], b.ID[:])
+		return cmp.Or(strings.Compare(a.Key, b.Key), slices.Compare(a.ID[:], b.ID[:]))
 	})
 	return all, nil
 }

@@ -161,7 +161,9 @@ func (fs *FS) CrashClone(rng *rand.Rand, keep float64) *FS {
 	out := New()
 	out.Total = fs.Total
 	names := map[string]*memFile{}
-	for _, name := range sortedNames(fs.synced, fs.files) {
+	either := maps.Clone(fs.synced)
+	maps.Copy(either, fs.files)
+	for _, name := range slices.Sorted(maps.Keys(either)) {
 		from := fs.synced
 		if rng.Float64() < keep {
 			from = fs.files
@@ -175,16 +177,6 @@ func (fs *FS) CrashClone(rng *rand.Rand, keep float64) *FS {
 	}
 	out.synced = maps.Clone(out.files)
 	return out
-}
-
-func sortedNames(ms ...map[string]*memFile) []string {
-	all := map[string]bool{}
-	for _, m := range ms {
-		for n := range m {
-			all[n] = true
-		}
-	}
-	return slices.Sorted(maps.Keys(all))
 }
 
 // Flip inverts a bit of a file, as rot would: on the platter.
