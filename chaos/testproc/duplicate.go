@@ -9,11 +9,9 @@ import (
 // Duplicate is a second process with the name and zone of a node, at other addresses. It is
 // not one of [Cluster.Nodes]. A cluster has at most one at a time.
 type Duplicate struct {
-	// Dir is its directory, which is empty at first.
-	Dir string
+	*Node // its directory is empty at first
 
 	cluster *Cluster
-	node    *Node
 }
 
 // Duplicate prepares a duplicate of a node. The caller must call [Duplicate.Remove].
@@ -26,11 +24,8 @@ func (c *Cluster) Duplicate(of *Node) (*Duplicate, error) {
 	if err := c.writeConfig(n, ports); err != nil {
 		return nil, err
 	}
-	return &Duplicate{Dir: n.Dir, cluster: c, node: n}, os.Mkdir(n.Dir, 0o700)
+	return &Duplicate{Node: n, cluster: c}, os.Mkdir(n.Dir, 0o700)
 }
-
-// Start runs `cairn server` on what the caller has copied into Dir.
-func (d *Duplicate) Start() error { return d.node.Start() }
 
 // Join runs `cairn join` with a new token.
 func (d *Duplicate) Join(ctx context.Context) error {
@@ -38,17 +33,11 @@ func (d *Duplicate) Join(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return d.node.run("join", token)
-}
-
-// WaitRejected waits until the process exits with an error, and returns the last line of its log.
-// It is an error if the process serves clients instead.
-func (d *Duplicate) WaitRejected(ctx context.Context) (reason string, err error) {
-	return d.node.WaitRejected(ctx)
+	return d.run("join", token)
 }
 
 // Remove kills the process and removes its directory. The log stays.
 func (d *Duplicate) Remove() error {
-	d.node.Kill()
-	return d.node.RemoveData()
+	d.Kill()
+	return d.RemoveData()
 }

@@ -51,7 +51,7 @@ func run(bin, logFile string, args []string, env []string) (*process, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := start(p.cmd); err != nil {
+	if err := Spawn(p.cmd); err != nil {
 		return nil, err
 	}
 	go p.follow(out)

@@ -26,14 +26,12 @@ var spawner = sync.OnceValue(func() chan<- spawning {
 	return orders
 })
 
-// start starts a command that dies with this process, and in a process group of
+// Spawn starts a command that dies with this process, and in a process group of
 // its own, so that a Ctrl-C at the terminal leaves the order of ending to us.
-func start(cmd *exec.Cmd) error {
+// The caller waits for it.
+func Spawn(cmd *exec.Cmd) error {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setpgid: true}
 	o := spawning{cmd, make(chan error)}
 	spawner() <- o
 	return <-o.done
 }
-
-// Spawn starts a command that is not Cairn's in the same way. The caller waits for it.
-func Spawn(cmd *exec.Cmd) error { return start(cmd) }

@@ -74,9 +74,9 @@ func Temporary(err error) bool {
 	return outbound.Classify(e.Status, e.Code) == outbound.Temporary
 }
 
-// open sends a request and returns an answer of success, whose body the caller closes. Any other
-// answer is an [*Error].
-func (c Client) open(ctx context.Context, r Request) (*http.Response, error) {
+// Stream sends a request and returns a successful response, whose body the caller closes. Any
+// other response is an [*Error].
+func (c Client) Stream(ctx context.Context, r Request) (*http.Response, error) {
 	req, err := c.build(ctx, r)
 	if err != nil {
 		return nil, err
@@ -94,7 +94,7 @@ func (c Client) open(ctx context.Context, r Request) (*http.Response, error) {
 // is read into result, unless that is nil. An error behind the status 200, as copies and
 // completions have it, is an [*Error] of the status 500.
 func (c Client) Do(ctx context.Context, r Request, result any) (http.Header, error) {
-	resp, err := c.open(ctx, r)
+	resp, err := c.Stream(ctx, r)
 	if err != nil {
 		return nil, err
 	}

@@ -77,7 +77,7 @@ func (r *Reader) fetch() error {
 	if r.Version != "" {
 		get.Query = url.Values{"versionId": {r.Version}}
 	}
-	resp, err := r.client.open(r.ctx, get)
+	resp, err := r.client.Stream(r.ctx, get)
 	if r.Len < 0 && Status(err) == http.StatusRequestedRangeNotSatisfiable {
 		r.Len = 0
 		return nil
