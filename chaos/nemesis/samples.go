@@ -54,7 +54,7 @@ func (f *Fault) volumeSample(ctx context.Context) (sample, error) {
 	return sample{
 		kind: "a volume",
 		write: func(ctx context.Context) error {
-			return f.withVolume(ctx, name, func(c *nbd.Client) error {
+			return workload.WithVolume(ctx, f.witness(), name, func(c *nbd.Client) error {
 				err := c.Write(bytes.Repeat(workload.Sample(), volumeSampleSize/workload.SampleSize), written, true)
 				if err == nil {
 					written += volumeSampleSize
@@ -63,7 +63,7 @@ func (f *Fault) volumeSample(ctx context.Context) (sample, error) {
 			})
 		},
 		read: func(ctx context.Context) error {
-			return f.withVolume(ctx, name, func(c *nbd.Client) error {
+			return workload.WithVolume(ctx, f.witness(), name, func(c *nbd.Client) error {
 				b := make([]byte, workload.SampleSize)
 				if err := c.Read(b, 0); err != nil {
 					return err
@@ -73,7 +73,7 @@ func (f *Fault) volumeSample(ctx context.Context) (sample, error) {
 		},
 		remove: func(ctx context.Context) error {
 			if !trimmed {
-				err := f.withVolume(ctx, name, func(c *nbd.Client) error { return errors.Join(c.Trim(0, volumeSampleSize), c.Flush()) })
+				err := workload.WithVolume(ctx, f.witness(), name, func(c *nbd.Client) error { return errors.Join(c.Trim(0, volumeSampleSize), c.Flush()) })
 				if err != nil {
 					return fmt.Errorf("trim: %w", err)
 				}
@@ -83,16 +83,6 @@ func (f *Fault) volumeSample(ctx context.Context) (sample, error) {
 			return err
 		},
 	}, f.cairn(ctx, "volume", "create", name, "--size", "64GiB")
-}
-
-func (f *Fault) withVolume(ctx context.Context, name string, use func(*nbd.Client) error) error {
-	c, err := nbd.Connect(ctx, "tcp", f.witness().NBD, name)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	defer context.AfterFunc(ctx, func() { _ = c.Close() })() // ends a request that hangs
-	return use(c)
 }
 
 // samples are of different kinds, and are used concurrently.

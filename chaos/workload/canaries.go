@@ -168,13 +168,7 @@ const volumeTime = 20 * time.Second
 func withCanaryVolume(ctx context.Context, g Gateway, use func(*nbd.Client) error) error {
 	ctx, cancel := context.WithTimeout(ctx, volumeTime)
 	defer cancel()
-	volume, err := nbd.Connect(ctx, "tcp", g.Node.NBD, canaryResource)
-	if err == nil {
-		defer volume.Close()
-		defer context.AfterFunc(ctx, func() { _ = volume.Close() })() // ends a request that hangs
-		err = use(volume)
-	}
-	if err != nil {
+	if err := WithVolume(ctx, g.Node, canaryResource, use); err != nil {
 		return g.failed(fmt.Errorf("volume %s: %w", canaryResource, err))
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/chaos/testproc"
 )
 
 // Disk is a volume as an operating system uses it: requests that were not
@@ -108,4 +109,15 @@ func (d *Disk) Close() {
 		_ = d.conn.Close()
 		d.conn = nil
 	}
+}
+
+// WithVolume calls use with a new connection to a volume through a node.
+func WithVolume(ctx context.Context, through *testproc.Node, name string, use func(*nbd.Client) error) error {
+	c, err := nbd.Connect(ctx, "tcp", through.NBD, name)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	defer context.AfterFunc(ctx, func() { _ = c.Close() })() // ends a request that hangs
+	return use(c)
 }

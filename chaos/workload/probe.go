@@ -18,19 +18,14 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/aws/smithy-go"
 
-	"github.com/cairn-storage/cairn/chaos/history"
 	"github.com/cairn-storage/cairn/chaos/testproc"
 )
 
 // SampleSize is the length of what a [Probe] writes: too much to be kept in the metadata.
 const SampleSize = 256 << 10
 
-type sampleSize struct{}
-
-func (sampleSize) size(history.Value) int { return SampleSize }
-
 // Sample returns the bytes that a [Probe] writes.
-func Sample() []byte { return content(sampleSize{}, 1) }
+func Sample() []byte { return content(Object{Size: SampleSize}, 1) }
 
 // CheckSample returns an error unless b is [Sample].
 func CheckSample(b []byte) error {
