@@ -17,11 +17,6 @@ done
 export TEST_CAIRN_WEB=${TEST_CAIRN_WEB:-${XDG_CACHE_HOME:-$HOME/.cache}/cairn-test-web}
 export GOFLAGS CGO_ENABLED=0 GOGC=400 AWS_EC2_METADATA_DISABLED=true
 
-# The tests run aws hundreds of times, and pyenv's shim adds half to the time of its start.
-if aws=$(pyenv which aws 2>/dev/null) && [[ $(command -v aws) == */shims/aws ]]; then
-	PATH=$(dirname "$aws"):$PATH
-fi
-
 # The concurrent core, which `make test` runs a second time, with -short, under the race detector.
 core=(
 	./node/raftgroup/... ./node/raftlog/... ./node/blob/... ./node/data/... ./node/journal/...
@@ -60,8 +55,15 @@ cachedtest() {
 
 # gotest runs tests afresh. The time limit is for hangs, and leaves room for a slow machine.
 gotest() { cachedtest -count=1 -timeout=60m -exec="$PWD/test/isolate.sh" "$@"; }
-racetest() { CGO_ENABLED=1 gotest -race "$@"; }
 e2e() { test/e2e/run.sh "$tmp/e2e.test" "$@" | report "$("$tmp/e2e.test" -test.list '^Test' | wc -l)"; }
+
+# racetest avoids page faults, which the race detector's shadow memory triples. The heap stays small
+# and mapped, and the shadow of a buffer of up to 64 MiB is cleared in place instead of mapped again.
+racetest() {
+	local memory="GOGC=200 GODEBUG=madvdontneed=0"
+	GORACE="clear_shadow_mmap_threshold=$((64 << 20)) ${GORACE:-}" CGO_ENABLED=1 \
+		gotest -race -exec="env $memory $PWD/test/isolate.sh" "$@"
+}
 
 format() {
 	local files
@@ -97,6 +99,21 @@ chaos() {
 		GORACE=halt_on_error=1 "$TEST_CAIRN_BINARY" chaos "$(mktemp -d)" --binary "$tmp/cairn-race" --hold 2s --max-stall 1m
 }
 
+# wrap_aws shortens the start of aws, which the tests run hundreds of times. pyenv's shim adds half
+# to its time. Python's search for garbage, during the imports and at exit, takes 40 % of the rest.
+wrap_aws() {
+	local aws dir=$tmp/aws
+	if aws=$(pyenv which aws 2>/dev/null) && [[ $(command -v aws) == */shims/aws ]]; then
+		PATH=$(dirname "$aws"):$PATH
+	fi
+	aws=$(command -v aws) || return 0
+	mkdir "$dir"
+	echo 'import atexit, gc; gc.disable(); atexit.register(gc.freeze)' >"$dir/sitecustomize.py"
+	printf '#!/bin/sh\nPYTHONPATH=%q exec %q "$@"\n' "$dir" "$aws" >"$dir/aws"
+	chmod +x "$dir/aws"
+	PATH=$dir:$PATH
+}
+
 # build compiles the product once, for all tests that run it, and the end-to-end tests.
 build() {
 	step install test/install.sh &
@@ -104,6 +121,7 @@ build() {
 	step build-e2e go test -c -vet=off -o "$tmp/e2e.test" ./test/e2e
 	step build-csi go tool -C test/tools -n csi-sanity # into the cache, as its test has no network
 	wait
+	wrap_aws
 	export TEST_CAIRN_BINARY=$tmp/bin/cairn
 	! grep -q FAILED "$tmp/summary"
 }
@@ -111,6 +129,8 @@ build() {
 # The tests of these packages read the whole tree, which the test cache does not notice.
 uncached=(./test/layers ./test/sabotage ./test/docs)
 clusters=(./test/cluster ./test/compat ./test/console ./test/e2e)
+# The unit tests outlast the steps beside them, so these follow the step that ends first.
+late=(./server/... ./test/docs ./test/layers ./test/offsite)
 
 go build -o "$tmp/report" ./test/report
 
@@ -138,8 +158,9 @@ test)
 	{
 		skips=/dev/null step race racetest -short "${core[@]}" # unit runs the tests that -short skips
 		step compat gotest -parallel=4 ./test/compat
+		step unit-late gotest "${late[@]}"
 	} &
-	step unit gotest $(except "${clusters[@]}")
+	step unit gotest $(except "${clusters[@]}" "${late[@]}")
 	wait
 	;;
 test-all)
