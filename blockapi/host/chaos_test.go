@@ -129,7 +129,11 @@ func (h *history) client(t *testing.T, p *process, id catalog.VolumeID, until ti
 // killed, hang and wake, are cut off from each other, or reach nobody themselves, and the
 // machines that keep the journal lose their power.
 func TestChaos(t *testing.T) {
-	for seed := range uint64(25) {
+	seeds := uint64(25)
+	if testing.Short() {
+		seeds = 5
+	}
+	for seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { chaos(t, seed) })
 		})

@@ -1,6 +1,7 @@
 package volume
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"log/slog"
@@ -157,20 +158,11 @@ type reader interface {
 }
 
 func (e *env) read(v reader, off int64, n int) []byte {
-	p := make([]byte, n)
-	for i := range p {
-		p[i] = 0xa5
-	}
+	p := fill(n, 0xa5)
 	var holes nbd.Holes
 	require.NoError(e.t, v.Read(ctx, p, off, &holes))
 	require.NoError(e.t, holes.Fill(p))
 	return p
 }
 
-func fill(n int, b byte) []byte {
-	p := make([]byte, n)
-	for i := range p {
-		p[i] = b
-	}
-	return p
-}
+func fill(n int, b byte) []byte { return bytes.Repeat([]byte{b}, n) }

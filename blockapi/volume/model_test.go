@@ -37,11 +37,7 @@ type other struct {
 }
 
 func stamped(stamp uint32, sectors int) []byte {
-	p := make([]byte, sectors*sector)
-	for i := 0; stamp != 0 && i < len(p); i += 4 {
-		binary.LittleEndian.PutUint32(p[i:], stamp)
-	}
-	return p
+	return bytes.Repeat(binary.LittleEndian.AppendUint32(nil, stamp), sectors*sector/4)
 }
 
 func timeout() (context.Context, context.CancelFunc) {
@@ -132,10 +128,7 @@ func (m *model) stamps(v reader) ([]uint32, error) {
 	defer cancel()
 	out := make([]uint32, nearby+distant)
 	read := func(s, n int) error {
-		p := make([]byte, n*sector)
-		for i := range p {
-			p[i] = 0xa5
-		}
+		p := fill(n*sector, 0xa5)
 		var holes nbd.Holes
 		if err := v.Read(ctx, p, offset(s), &holes); err != nil {
 			return err

@@ -203,6 +203,7 @@ type memFile struct {
 	fs      *FS
 	data    []byte
 	stable  []byte         // at the last sync
+	same    int64          // data and stable are equal below this offset
 	pending []memChange    // since
 	punched map[int64]bool // pages
 	broken  map[int64]bool // pages that cannot be read
@@ -310,12 +311,17 @@ func (f *memFile) do(op string, c memChange) error {
 	if err := f.writableLocked(c); err != nil {
 		return err
 	}
-	f.data = c.apply(f.data)
-	f.pending = append(f.pending, c)
+	f.changeLocked(c)
 	if c.truncate {
 		f.freeLocked(c.off, math.MaxInt64)
 	}
 	return nil
+}
+
+func (f *memFile) changeLocked(c memChange) {
+	f.data = c.apply(f.data)
+	f.pending = append(f.pending, c)
+	f.same = min(f.same, c.off)
 }
 
 // WriteVec leaves half of the bytes behind when it fails for lack of space.
@@ -325,9 +331,7 @@ func (f *memFile) WriteVec(bufs [][]byte, off int64) error {
 	if errors.Is(err, unix.ENOSPC) {
 		f.fs.mu.Lock()
 		defer f.fs.mu.Unlock()
-		c := memChange{off: off, bytes: all[:len(all)/2]}
-		f.data = c.apply(f.data)
-		f.pending = append(f.pending, c)
+		f.changeLocked(memChange{off: off, bytes: all[:len(all)/2]})
 	}
 	return err
 }
@@ -339,7 +343,8 @@ func (f *memFile) Sync() error {
 	f.fs.mu.Lock()
 	defer f.fs.mu.Unlock()
 	if err == nil {
-		f.stable = slices.Clone(f.data)
+		f.stable = append(f.stable[:f.same], f.data[f.same:]...)
+		f.same = int64(len(f.data))
 	}
 	f.pending = nil
 	return err
