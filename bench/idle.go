@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/internal/retry"
 )
@@ -20,26 +22,50 @@ const idleResources = 10_000
 // idleCost is what a system uses in a minute without clients.
 type idleCost struct{ cpu, packets float64 }
 
-// manyIdle compares a cluster with many idle resources with the same cluster before it had them.
-func manyIdle(ctx context.Context, s *system) ([]float64, error) {
-	empty, err := prepare(s, "idle", func() (idleCost, error) {
-		err1 := retry.Sleep(ctx, 3*time.Minute) // a cluster that has just formed is busier
-		empty, err2 := idleMinute(ctx, s)
-		log.Printf("idle-resources: %+v a minute when empty", empty)
-		if err := errors.Join(err1, err2, createIdle(ctx, s)); err != nil {
-			return empty, err
+// manyIdle compares a cluster that has many idle resources with an empty one. The speed of a shared host varies,
+// so both are measured in the same minute. They share an interface, so the empty one's packets are counted first.
+func manyIdle(ctx context.Context, empty *system) ([]float64, error) {
+	alone, err := prepare(empty, "alone", func() (idleCost, error) {
+		if err := retry.Sleep(ctx, 3*time.Minute); err != nil { // a cluster that has just formed is busier
+			return idleCost{}, err
 		}
-		if err := awaitFirstChecks(ctx, s); err != nil {
-			return empty, err
-		}
-		return empty, retry.Sleep(ctx, 10*time.Minute) // leaders measure each new range once, a few at a time
+		return idleMinute(ctx, empty)
 	})
 	if err != nil {
 		return nil, err
 	}
-	full, err := idleMinute(ctx, s)
-	log.Printf("idle-resources: %+v a minute", full)
-	return []float64{full.cpu / empty.cpu, full.packets / empty.packets}, err
+	full, err := prepare(empty, "full", func() (*system, error) { return startWithIdle(ctx, empty) })
+	if err != nil {
+		return nil, err
+	}
+	var without idleCost
+	var beside errgroup.Group
+	beside.Go(func() (err error) {
+		without, err = idleMinute(ctx, empty)
+		return err
+	})
+	with, err := idleMinute(ctx, full)
+	err = errors.Join(err, beside.Wait())
+	with.packets -= alone.packets
+	without.packets = alone.packets
+	log.Printf("idle-resources: %+v a minute, and %+v when empty", with, without)
+	return []float64{with.cpu / without.cpu, with.packets / without.packets}, err
+}
+
+// startWithIdle starts a second cluster, which ends with the first, and gives it the idle resources.
+func startWithIdle(ctx context.Context, first *system) (*system, error) {
+	s := &system{dir: first.path("full"), binary: first.binary}
+	first.onStop(s.stop)
+	if err := os.Mkdir(s.dir, 0o700); err != nil {
+		return nil, err
+	}
+	log.Print("idle-resources: creating the resources and waiting for their first checks takes half an hour")
+	for _, step := range []func(context.Context, *system) error{cairnSix.start, createIdle, awaitFirstChecks} {
+		if err := step(ctx, s); err != nil {
+			return nil, err
+		}
+	}
+	return s, retry.Sleep(ctx, 10*time.Minute) // leaders measure each new range once, a few at a time
 }
 
 func createIdle(ctx context.Context, s *system) error {
