@@ -99,7 +99,7 @@ func afterwards(err error) error {
 	if !store.Is(err, store.KindUnavailable) {
 		return err
 	}
-	return &store.Error{Op: "read changed blocks", Kind: store.KindTimeout, Err: err}
+	return &store.Error{Op: "read the result of the change", Kind: store.KindTimeout, Err: err}
 }
 
 // about makes an error of a family's rows name the volume or snapshot as users do.

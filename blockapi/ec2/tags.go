@@ -2,6 +2,7 @@ package ec2
 
 import (
 	"iter"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -24,19 +25,38 @@ func createTags(q *request) (result, error) {
 
 func deleteTags(q *request) (result, error) {
 	var tags []machine.Tag
-	var names []string
+	var remove removals
 	ids := q.list("ResourceId")
 	q.each("Tag", func(p *params) {
 		tags = append(tags, machine.Tag{Key: p.str("Key"), Value: p.str("Value")})
-		names = append(names, p.str("Key"))
+		value, exact := p.values.Lookup(p.prefix + "Value")
+		remove = append(remove, removal{p.str("Key"), value, exact})
 	})
-	if len(names) == 0 {
+	if len(remove) == 0 {
 		q.fail("MissingParameter", "The request must contain the parameter Tag")
 	}
-	return q.retag(ids, nil, names, permit.RequestTags(tags))
+	return q.retag(ids, nil, remove, permit.RequestTags(tags))
 }
 
-func (q *request) retag(ids []string, set []machine.Tag, remove []string, asked iam.Keys) (result, error) {
+// removal is a tag to delete. If the request gives a value, only a tag with that value is deleted.
+type removal struct {
+	key, value string
+	exact      bool
+}
+
+type removals []removal
+
+// keys returns what to delete of a resource that has the given tags.
+func (all removals) keys(has []machine.Tag) (keys []string) {
+	for _, r := range all {
+		if !r.exact || slices.Contains(has, machine.Tag{Key: r.key, Value: r.value}) {
+			keys = append(keys, r.key)
+		}
+	}
+	return keys
+}
+
+func (q *request) retag(ids []string, set []machine.Tag, remove removals, asked iam.Keys) (result, error) {
 	if len(ids) == 0 {
 		q.fail("MissingParameter", "The request must contain the parameter ResourceId")
 	}
@@ -46,11 +66,23 @@ func (q *request) retag(ids []string, set []machine.Tag, remove []string, asked 
 		if strings.HasPrefix(id, "snap-") {
 			snap := q.parseSnapshot(id)
 			needs = append(needs, q.onSnapshot(snap, asked))
-			changes = append(changes, func() error { return q.volumes.TagSnapshot(q.ctx, q.who, snap, set, remove) })
+			changes = append(changes, func() error {
+				s, err := q.volumes.Snapshot(q.ctx, q.who, snap)
+				if err != nil {
+					return err
+				}
+				return q.volumes.TagSnapshot(q.ctx, q.who, snap, set, remove.keys(s.Tags))
+			})
 		} else {
 			vol := q.parseVolume(id)
 			needs = append(needs, q.onVolume(vol, asked))
-			changes = append(changes, func() error { return q.volumes.TagVolume(q.ctx, q.who, vol, set, remove) })
+			changes = append(changes, func() error {
+				v, err := q.volumes.Volume(q.ctx, q.who, vol)
+				if err != nil {
+					return err
+				}
+				return q.volumes.TagVolume(q.ctx, q.who, vol, set, remove.keys(v.Tags))
+			})
 		}
 	}
 	if err := q.ready(needs...); err != nil {
@@ -109,10 +141,7 @@ func (q *request) bearers(place string) iter.Seq2[tagItem, error] {
 		vol.Branch--
 	}
 	return func(yield func(tagItem, error) bool) {
-		give := func(id, kind string, tags []machine.Tag, err error) bool {
-			if err != nil {
-				return yield(tagItem{}, err)
-			}
+		give := func(id, kind string, tags []machine.Tag) bool {
 			for i, t := range tags {
 				if id == at && i < skip {
 					continue
@@ -125,13 +154,21 @@ func (q *request) bearers(place string) iter.Seq2[tagItem, error] {
 		}
 		if !ofSnapshots {
 			for v, err := range q.volumes.Volumes(q.ctx, q.who, machine.VolumeActive, vol) {
-				if !give(v.ID.String(), "volume", v.Tags, err) {
+				if err != nil {
+					yield(tagItem{}, err)
+					return
+				}
+				if !give(v.ID.String(), "volume", v.Tags) {
 					return
 				}
 			}
 		}
 		for s, err := range q.volumes.Snapshots(q.ctx, q.who, false, snap) {
-			if !give(s.ID.String(), "snapshot", s.Tags, err) {
+			if err != nil {
+				yield(tagItem{}, err)
+				return
+			}
+			if !give(s.ID.String(), "snapshot", s.Tags) {
 				return
 			}
 		}
