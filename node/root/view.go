@@ -69,6 +69,7 @@ func (v *View) Update(rows []*pb.Row, epoch uint64, full bool) error {
 	}
 	if full {
 		v.resetLocked()
+		v.accessChanges++
 		v.notifyLocked(Change{All: true})
 	}
 	defer func() { v.copied = map[store.NS]bool{} }()

@@ -58,14 +58,16 @@ func (v *View) setNameLocked(r *pb.Row) error {
 	}
 	kind, name := store.NameKind(r.Key[1]), string(r.Key[2:])
 	v.notifyLocked(Change{Kind: kind, Name: name})
-	if decidesAccess(kind) {
-		v.accessChanges++
-	}
 	if v.names[kind] == nil {
 		v.names[kind] = map[string]*pb.NameRow{}
 	}
-	was := ownerKind{v.names[kind][name].GetOwner(), kind}
+	before := v.names[kind][name]
 	err := setRow(v.names[kind], name, r, &pb.NameRow{})
+	created := before == nil && v.names[kind][name].GetGen() == 1
+	if mayRevoke(kind, created) {
+		v.accessChanges++
+	}
+	was := ownerKind{before.GetOwner(), kind}
 	is := ownerKind{v.names[kind][name].GetOwner(), kind}
 	if i, found := slices.BinarySearch(v.owned[was], name); found && was != is {
 		v.owned[was] = slices.Delete(v.owned[was], i, i+1)

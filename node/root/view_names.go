@@ -18,21 +18,22 @@ func (v *View) EachName(kind store.NameKind, f func(store.Name)) {
 	}
 }
 
-// AccessChanges returns a number that grows whenever an entry changes that decides who may do what.
+// AccessChanges returns a number that grows with each change of an entry that can take access away.
 func (v *View) AccessChanges() uint64 {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
 	return v.accessChanges
 }
 
-// decidesAccess reports whether entries of a kind hold credentials, revocations or policies.
-func decidesAccess(kind store.NameKind) bool {
+// mayRevoke reports whether the change of an entry can take access away.
+func mayRevoke(kind store.NameKind, created bool) bool {
 	switch kind {
 	case store.NameAccount, store.NameAccessKey, store.NameDevice, store.NameProvider,
 		store.NameUser, store.NameGroup, store.NameRole, store.NamePolicy,
-		store.NameJoinToken, store.NameMetricsToken, store.NameSignOuts,
-		store.NameBucket, store.NameFilesystem, store.NameKey:
+		store.NameJoinToken, store.NameMetricsToken, store.NameSignOuts, store.NameKey:
 		return true
+	case store.NameBucket, store.NameFilesystem:
+		return !created
 	}
 	return false
 }
