@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cairn-storage/cairn/chaos/testproc"
+	"github.com/cairn-storage/cairn/internal/durable"
 	"github.com/cairn-storage/cairn/internal/retry"
 )
 
@@ -53,7 +54,8 @@ func (f *Fault) missingDisk(ctx context.Context) error {
 	}
 	bringBack := func() error {
 		// unix.Rename replaces an empty directory, which os.Rename refuses to.
-		return errors.Join(untouched(disk), unix.Rename(away, disk), syncDir(f.Victim.Dir))
+		// The rename is made durable: a later loss of power is another fault.
+		return errors.Join(untouched(disk), unix.Rename(away, disk), durable.Sync(f.Victim.Dir))
 	}
 	if oneOf(f, true, false) {
 		f.Say("the disk is back, and %s keeps running", f.Victim.Name)
@@ -73,15 +75,6 @@ func untouched(dir string) error {
 		return nil
 	}
 	return err
-}
-
-// syncDir makes a rename durable: a later loss of power is another fault.
-func syncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
 }
 
 // replaceDisk has the victim's empty data directory formatted. A build without the command

@@ -27,9 +27,7 @@ func (f *Fault) powerLoss(ctx context.Context) error {
 // down kills nodes and later starts them, and no others: one that has crashed must show.
 func (f *Fault) down(ctx context.Context, victims nodes) error {
 	f.Say("%v down for %v", victims, f.Hold)
-	for _, n := range victims {
-		n.Kill()
-	}
+	victims.kill()
 	if err := f.hold(ctx); err != nil {
 		return err
 	}

@@ -1,10 +1,9 @@
 package testproc
 
 import (
-	"fmt"
-	"os"
 	"path/filepath"
-	"strings"
+
+	"github.com/cairn-storage/cairn/account/iam/keysource"
 )
 
 // Keys are an access key of the root user.
@@ -25,21 +24,6 @@ func (c *Cluster) Keys() (k Keys, err error) {
 }
 
 func (c *Cluster) readKeys() (k Keys, err error) {
-	b, err := os.ReadFile(c.CredentialsFile())
-	if err != nil {
-		return k, err
-	}
-	for line := range strings.Lines(string(b)) {
-		name, value, _ := strings.Cut(line, "=")
-		switch strings.TrimSpace(name) {
-		case "aws_access_key_id":
-			k.AccessKey = strings.TrimSpace(value)
-		case "aws_secret_access_key":
-			k.Secret = strings.TrimSpace(value)
-		}
-	}
-	if k.AccessKey == "" || k.Secret == "" {
-		return k, fmt.Errorf("%s has no keys", c.CredentialsFile())
-	}
-	return k, nil
+	key, err := keysource.ReadFile(c.CredentialsFile())
+	return Keys{AccessKey: key.ID, Secret: key.Secret}, err
 }

@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"github.com/cairn-storage/cairn/chaos/history"
+	"github.com/cairn-storage/cairn/internal/durable"
 )
 
 // files writes as careful programs do: a new file, fsync, then rename, or link where the
@@ -57,7 +58,7 @@ func (d files) call(dir string, op *history.Op) (err error) {
 	if err != nil || op.Refused {
 		return err
 	}
-	return fsync(dir)
+	return durable.Sync(dir)
 }
 
 // draftDir returns where a client writes a new file. The [Reshaper] puts these directories into other ranges than the
@@ -76,7 +77,7 @@ func (d files) publish(dir, name string, op *history.Op) error {
 		return err
 	}
 	draft := filepath.Join(dir, fmt.Sprintf("%d.%d", op.Key, op.Value))
-	if err := errors.Join(os.WriteFile(draft, content(d, op.Value), 0o600), fsync(draft)); err != nil {
+	if err := errors.Join(os.WriteFile(draft, content(d, op.Value), 0o600), durable.Sync(draft)); err != nil {
 		return err
 	}
 	if op.Kind == history.Write {
@@ -88,14 +89,6 @@ func (d files) publish(dir, name string, op *history.Op) error {
 		return nil
 	}
 	return err
-}
-
-func fsync(name string) error {
-	f, err := os.Open(name)
-	if err != nil {
-		return err
-	}
-	return errors.Join(f.Sync(), f.Close())
 }
 
 func unlessAbsent(err error) error {
