@@ -2,13 +2,13 @@ package audit
 
 import (
 	"cmp"
-	"crypto/rand"
 	"crypto/tls"
-	"fmt"
 	"net"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/google/uuid"
 )
 
 // maxText bounds what a client chooses of a record outside its parameters, in bytes.
@@ -48,7 +48,7 @@ func (c *Call) Records(region string, at time.Time) []Record {
 		accounts = accounts[1:]
 	}
 	if len(accounts) > 1 {
-		r.SharedID = newID()
+		r.SharedID = uuid.NewString()
 	}
 	records := make([]Record, len(accounts))
 	for i, account := range accounts {
@@ -60,7 +60,7 @@ func (c *Call) Records(region string, at time.Time) []Record {
 // seenBy returns an account's copy. The owner of one resource does not learn of another's, nor a
 // caller who was refused whose it is that he asked for, or that it exists.
 func (r Record) seenBy(account string) Record {
-	r.ID, r.Recipient = newID(), account
+	r.ID, r.Recipient = uuid.NewString(), account
 	if r.Caller.Account != "" && r.Caller.Account != account {
 		r.Resources = slices.DeleteFunc(slices.Clone(r.Resources), func(res Resource) bool { return res.Account != account })
 		r.Caller = Caller{Type: "AWSAccount", PrincipalID: r.Caller.PrincipalID, Account: r.Caller.Account, InvokedBy: r.Caller.InvokedBy}
@@ -112,11 +112,3 @@ func (c *Call) caller() Caller {
 }
 
 func cut(s string) string { return s[:min(len(s), maxText)] }
-
-// newID returns a random UUID.
-func newID() string {
-	var b [16]byte
-	rand.Read(b[:]) // never fails
-	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
-	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
-}

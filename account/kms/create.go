@@ -5,6 +5,8 @@ import (
 	"maps"
 	"strings"
 
+	"github.com/google/uuid"
+
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -58,7 +60,7 @@ func (s *Service) Create(ctx context.Context, spec Spec) (Key, error) {
 
 // create makes a key unless the alias has one; it returns that of the alias.
 func (s *Service) create(ctx context.Context, want Key, alias string) (k Key, fresh bool, err error) {
-	want.ID, want.State = newID(), Enabled
+	want.ID, want.State = uuid.NewString(), Enabled
 	var era store.Era
 	if alias != "" {
 		n, err := s.names.CreateName(ctx, store.Name{Kind: store.NameKeyAlias, Name: aliasName(accountOf(want.Owner), alias), Owner: want.ID})

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/google/uuid"
+
 	"github.com/cairn-storage/cairn/internal/xgcm"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -80,7 +82,7 @@ func KeyOf(sealed []byte) (string, error) {
 	if len(sealed) < sealedHead {
 		return "", notSealed("")
 	}
-	return formatID(sealed[1 : 1+idSize]), nil
+	return uuid.UUID(sealed[1 : 1+idSize]).String(), nil
 }
 
 // headOf returns the key and the version that a sealed message claims to be of.

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/store"
@@ -73,7 +74,7 @@ func TestMaterialIsBound(t *testing.T) {
 	s, st, id := newService(t)
 	row, err := st.ReadName(ctx, store.NameKey, id)
 	require.NoError(t, err)
-	row.Name = newID()
+	row.Name = uuid.NewString()
 	_, err = st.CreateName(ctx, row)
 	require.NoError(t, err)
 	_, err = s.Encrypt(ctx, row.Name, []byte("x"), Use{})
@@ -178,7 +179,7 @@ func TestNames(t *testing.T) {
 		require.NoError(t, err, name)
 		require.Equal(t, id, got)
 	}
-	for _, name := range []string{"", "no", "alias/", "alias/aws/s4", newID(), "a b", "arn:"} {
+	for _, name := range []string{"", "no", "alias/", "alias/aws/s4", uuid.NewString(), "a b", "arn:"} {
 		_, err := s.Resolve(ctx, "", name)
 		requireFails(t, err, store.KindNotFound, ReasonKey)
 	}

@@ -3,12 +3,12 @@ package kms
 import (
 	"context"
 	"crypto/hkdf"
-	"crypto/rand"
 	"crypto/sha256"
-	"encoding/hex"
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/google/uuid"
 
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/kms/rootkey"
@@ -167,26 +167,10 @@ func (s *Service) each(ctx context.Context, kind store.NameKind, owner, prefix s
 	return namescan.Each(ctx, s.names, namescan.Query{Kind: kind, Owner: owner, After: prefix, While: prefix, Page: pageSize}, f)
 }
 
-// newID returns a random UUID, as AWS's ids of keys are.
-func newID() string {
-	var b [idSize]byte
-	rand.Read(b[:]) // never fails
-	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
-	return formatID(b[:])
-}
-
 const idSize = 16
 
-func formatID(b []byte) string {
-	h := hex.EncodeToString(b)
-	return h[:8] + "-" + h[8:12] + "-" + h[12:16] + "-" + h[16:20] + "-" + h[20:]
-}
-
-// parseID undoes formatID.
+// parseID returns the bytes of a key's id, which is a UUID in its canonical form, as at AWS.
 func parseID(id string) (b []byte, ok bool) {
-	if len(id) != 36 {
-		return nil, false
-	}
-	b, err := hex.DecodeString(id[:8] + id[9:13] + id[14:18] + id[19:23] + id[24:])
-	return b, err == nil && formatID(b) == id
+	u, err := uuid.Parse(id)
+	return u[:], err == nil && u.String() == id
 }

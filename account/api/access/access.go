@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/cairn-storage/cairn/account/audit"
@@ -119,7 +120,7 @@ type Reply struct {
 // [*store.Error].
 func (g *Gate) Serve(w http.ResponseWriter, r *http.Request, buffer func() []byte, answer func(*Request, error) *Reply) {
 	began := time.Now()
-	q := &Request{Request: r, ID: newID(), Origin: iam.OriginOf(r, g.cfg.Region, clustertime.Now())}
+	q := &Request{Request: r, ID: uuid.NewString(), Origin: iam.OriginOf(r, g.cfg.Region, clustertime.Now())}
 	conn := http.NewResponseController(w)
 	err, slots, leave := g.recognize(q), g.slots, func() {}
 	guest := g.cfg.Anonymous && err == sigv4.ErrNotSigned

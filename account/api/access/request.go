@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"io"
-	"math/rand/v2"
 	"net/http"
 	"time"
 
@@ -98,14 +97,4 @@ func (q *Request) Authorize(r iam.Request) error {
 	r.Origin = q.Origin
 	q.Call.Touch(r.Resource, r.Owner)
 	return q.Who.Authorize(&r)
-}
-
-// newID returns a random id of the form that AWS gives its answers.
-func newID() string {
-	var b [16]byte
-	for i := range b {
-		b[i] = byte(rand.Uint32())
-	}
-	h := hex.EncodeToString(b[:])
-	return h[:8] + "-" + h[8:12] + "-" + h[12:16] + "-" + h[16:20] + "-" + h[20:]
 }

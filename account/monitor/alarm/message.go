@@ -2,13 +2,14 @@ package alarm
 
 import (
 	"context"
-	"crypto/rand"
 	"encoding/binary"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/google/uuid"
 
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/monitor/metric"
@@ -115,7 +116,7 @@ func (c *Change) message(a *Alarm, was State) Message {
 		},
 	})
 	subject := fmt.Sprintf("%s: %+q in %s", a.StateValue, a.AlarmName, region)
-	return Message{ID: newUUID(), Alarm: a.AlarmName, Subject: subject[:min(len(subject), maxSubject)], Body: body}
+	return Message{ID: uuid.NewString(), Alarm: a.AlarmName, Subject: subject[:min(len(subject), maxSubject)], Body: body}
 }
 
 func orNull(s string) any {
@@ -123,12 +124,4 @@ func orNull(s string) any {
 		return nil
 	}
 	return s
-}
-
-// newUUID returns one of version 4 (RFC 9562).
-func newUUID() string {
-	var b [16]byte
-	rand.Read(b[:]) // never fails
-	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
-	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
 }
