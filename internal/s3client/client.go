@@ -64,6 +64,14 @@ func Status(err error) int {
 	return 0
 }
 
+// Code returns the error code of a refusal, "" for any other error.
+func Code(err error) string {
+	if e, ok := errors.AsType[*Error](err); ok {
+		return e.Code
+	}
+	return ""
+}
+
 // Temporary reports whether the same request may succeed later with nobody's doing: there was
 // no answer, or the store was busy or failed.
 func Temporary(err error) bool {

@@ -107,7 +107,7 @@ func (b *bucket) readAttributes(ctx context.Context, v *version, mayHaveTags boo
 			continue
 		}
 		_, err := b.do(ctx, b.From, b.sourceRequest(http.MethodGet, v, subresource), &doc)
-		switch code := codeOf(err); {
+		switch code := s3client.Code(err); {
 		case code == "NoSuchKey" || code == "NoSuchVersion":
 			return attributes{}, errChanged
 		case subresource == "tagging" && code == "AccessDenied":

@@ -124,10 +124,10 @@ func (b *bucket) create(ctx context.Context) error {
 		if err == nil {
 			return permanent{errors.New("somebody else created it in the cluster during this run; run the command again")}
 		}
-		if codeOf(err) != "NoSuchBucket" {
+		if s3client.Code(err) != "NoSuchBucket" {
 			return fmt.Errorf("create the bucket: %w", err)
 		}
-		if err := b.write(ctx, b.request(http.MethodPut, "", nil)); err != nil && codeOf(err) != "BucketAlreadyOwnedByYou" {
+		if err := b.write(ctx, b.request(http.MethodPut, "", nil)); err != nil && s3client.Code(err) != "BucketAlreadyOwnedByYou" {
 			return fmt.Errorf("create the bucket: %w", err)
 		}
 		b.exists = !b.DryRun

@@ -152,7 +152,7 @@ func (t *transfer) sendWhole(ctx context.Context) error {
 			}
 		}
 		_, err = t.upload(ctx, r, resp, sum)
-		if codeOf(err) == "BadDigest" && !t.twice {
+		if s3client.Code(err) == "BadDigest" && !t.twice {
 			return errETag
 		}
 		return err
@@ -227,9 +227,9 @@ func (t *transfer) checkVersion(h http.Header) error {
 
 func sourceError(err error) error {
 	switch status := s3client.Status(err); {
-	case status == http.StatusNotFound && codeOf(err) != "NoSuchBucket", status == http.StatusMethodNotAllowed:
+	case status == http.StatusNotFound && s3client.Code(err) != "NoSuchBucket", status == http.StatusMethodNotAllowed:
 		return errChanged
-	case codeOf(err) == "InvalidObjectState":
+	case s3client.Code(err) == "InvalidObjectState":
 		return fmt.Errorf("it is archived; restore it in the source first: %w", err)
 	case status == http.StatusBadRequest && !temporary(err):
 		return fmt.Errorf("the source does not serve it; if it is encrypted with SSE-C, copy it with its key: %w", err)

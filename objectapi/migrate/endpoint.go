@@ -76,13 +76,6 @@ func temporary(err error) bool {
 	return s3client.Temporary(err) && !errors.As(err, new(permanent))
 }
 
-func codeOf(err error) string {
-	if e, ok := errors.AsType[*s3client.Error](err); ok {
-		return e.Code
-	}
-	return ""
-}
-
 // do is [s3client.Client.Do] with retries.
 func (m *Migration) do(ctx context.Context, c s3client.Client, r s3client.Request, result any) (h http.Header, err error) {
 	err = m.retrying(ctx, func() error {
@@ -148,12 +141,12 @@ func query(subresource string, pairs ...string) url.Values {
 // unset reports whether a store's error means that it has no such setting.
 func unset(err error) bool {
 	status := s3client.Status(err)
-	return status == http.StatusNotFound && codeOf(err) != "NoSuchBucket" || status == http.StatusNotImplemented ||
+	return status == http.StatusNotFound && s3client.Code(err) != "NoSuchBucket" || status == http.StatusNotImplemented ||
 		status == http.StatusMethodNotAllowed
 }
 
 // saysUnset reports whether such an error has one of S3's codes for a missing setting, unlike a proxy's 404.
 func saysUnset(err error) bool {
-	code := codeOf(err)
+	code := s3client.Code(err)
 	return strings.HasPrefix(code, "NoSuch") || strings.Contains(code, "ConfigurationNotFound")
 }

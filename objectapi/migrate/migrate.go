@@ -120,7 +120,7 @@ func (m *Migration) sourceBuckets(ctx context.Context) (map[string]string, error
 	if err == nil {
 		return theirs, nil
 	}
-	if codeOf(err) != "AccessDenied" || len(m.Buckets) == 0 {
+	if s3client.Code(err) != "AccessDenied" || len(m.Buckets) == 0 {
 		return nil, explainSource("list the source's buckets", err)
 	}
 	theirs = map[string]string{} // the key is for the named buckets only
@@ -166,7 +166,7 @@ func listBuckets(ctx context.Context, c s3client.Client) (created map[string]str
 // explainSource says what to do about the source's error.
 func explainSource(op string, err error) error {
 	e := &store.Error{Op: op, Kind: store.KindUnavailable, Err: err, Hint: "check that --from is the address of the S3 API, not of a web console"}
-	switch code := codeOf(err); {
+	switch code := s3client.Code(err); {
 	case errors.Is(err, context.Canceled):
 		return err
 	case code == "AuthorizationHeaderMalformed" || code == "InvalidRegion" || s3client.Status(err) == http.StatusMovedPermanently:

@@ -155,9 +155,9 @@ func (b *bucket) checkNameIsFree(ctx context.Context) error {
 	switch {
 	case temporary(err):
 		return err
-	case codeOf(err) == "NoSuchBucket":
+	case s3client.Code(err) == "NoSuchBucket":
 		return nil
-	case codeOf(err) == "InvalidBucketName":
+	case s3client.Code(err) == "InvalidBucketName":
 		return permanent{fmt.Errorf("the name %q is not valid in Cairn; choose one with --rename %s=NAME", b.target, b.name)}
 	}
 	return permanent{fmt.Errorf("the name %q belongs to another account, or may not be used; choose one with --rename %s=NAME", b.target, b.name)}

@@ -22,7 +22,7 @@ func recordRequest(method, bucket string) s3client.Request {
 
 // lacksRecords reports whether err is that of a cluster before version 4, or of a node of 0.2.0.
 func lacksRecords(err error) bool {
-	return s3client.Status(err) == http.StatusNotImplemented || codeOf(err) == "InvalidRequest"
+	return s3client.Status(err) == http.StatusNotImplemented || s3client.Code(err) == "InvalidRequest"
 }
 
 // readRecord returns the record of one of the cluster's buckets. It has no Bucket if there is none.

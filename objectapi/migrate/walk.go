@@ -165,7 +165,7 @@ func (b *bucket) settle(ctx context.Context, x pair, err error) error {
 		b.Progress.passed(x.from, &b.Progress.Unchanged)
 		b.Report(b.about(x, "conflict", err.Error()))
 		return nil
-	case s3client.Status(err) != 0 && outbound.Classify(s3client.Status(err), codeOf(err)) == outbound.Setup,
+	case s3client.Status(err) != 0 && outbound.Classify(s3client.Status(err), s3client.Code(err)) == outbound.Setup,
 		superseded(err), temporary(err) && b.failuresInARow.Add(1) >= maxFailuresInARow:
 		return err
 	}

@@ -115,7 +115,7 @@ func (t *transfer) sendAttributes(ctx context.Context, fresh bool) error {
 		if err := a.fill(&r); err != nil {
 			return err
 		}
-		switch err := t.do(ctx, r, nil); codeOf(err) {
+		switch err := t.do(ctx, r, nil); s3client.Code(err) {
 		case "NoSuchKey", "NoSuchVersion": // it was deleted there, or is from before the rule
 		case "AccessControlListNotSupported": // the bucket has turned ACLs off
 		default:

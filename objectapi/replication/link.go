@@ -51,7 +51,7 @@ func Probe(ctx context.Context, t *targets.Target) error {
 	l := linkTo(t)
 	defer l.close()
 	_, err := l.client.Do(ctx, s3client.Request{Method: http.MethodGet}, nil)
-	if codeOf(err) == "AccessDenied" {
+	if s3client.Code(err) == "AccessDenied" {
 		return nil
 	}
 	return t.Scrub(err)
@@ -94,13 +94,6 @@ func (l *link) ask(ctx context.Context) error {
 	return err
 }
 
-func codeOf(err error) string {
-	if e, ok := errors.AsType[*s3client.Error](err); ok {
-		return e.Code
-	}
-	return ""
-}
-
 // refusal is why a version cannot be replicated, however often it is tried.
 type refusal struct {
 	reason string // as AWS names it in events
@@ -110,7 +103,7 @@ type refusal struct {
 // judge returns a [*refusal] for what a store has answered about this one version. All else
 // passes, or is the same for all versions, which wait until it is mended.
 func judge(reason string, err error) error {
-	if code := codeOf(err); code == "NoSuchUpload" || outbound.Classify(s3client.Status(err), code) == outbound.Setup {
+	if code := s3client.Code(err); code == "NoSuchUpload" || outbound.Classify(s3client.Status(err), code) == outbound.Setup {
 		return err
 	}
 	if _, judged := errors.AsType[*refusal](err); judged || s3client.Temporary(err) || s3client.Status(err) < http.StatusBadRequest {

@@ -74,7 +74,7 @@ func (t *transfer) currentOfPlain(ctx context.Context) (v machine.VersionID, exi
 	if s3client.Status(err) == http.StatusBadRequest { // it has no body to say why
 		get := t.request(http.MethodGet, nil, t.v.Revised)
 		get.Header.Set("Range", "bytes=0-0")
-		if why := t.do(ctx, get, nil); outbound.Classify(s3client.Status(why), codeOf(why)) != outbound.Permanent || s3client.Status(why) == 0 {
+		if why := t.do(ctx, get, nil); outbound.Classify(s3client.Status(why), s3client.Code(why)) != outbound.Permanent || s3client.Status(why) == 0 {
 			return v, false, cmp.Or(why, err)
 		}
 	}
@@ -142,7 +142,7 @@ func (t *transfer) sendsChecksum(alg checksum.Algorithm) bool {
 
 // rejectsAlgorithm reports whether err is how a cluster before version 4 rejects a newer checksum.
 func rejectsAlgorithm(err error) bool {
-	return s3client.Status(err) == http.StatusNotImplemented || codeOf(err) == "InvalidRequest"
+	return s3client.Status(err) == http.StatusNotImplemented || s3client.Code(err) == "InvalidRequest"
 }
 
 // stream sends a request with n bytes of the version as its body.
