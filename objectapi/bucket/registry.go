@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -61,6 +62,18 @@ func (r *Registry) Of(n store.Name) (*Bucket, error) { return r.remember(n, nil)
 // Read answers linearizably.
 func (r *Registry) Read(ctx context.Context, name string) (*Bucket, error) {
 	return r.remember(r.names.ReadName(ctx, store.NameBucket, name))
+}
+
+// ErrChanged ends the run of a job, so that the next begins with the bucket as it is now.
+var ErrChanged = errors.New("the bucket has changed")
+
+// CheckCurrent reads the bucket again, and returns [ErrChanged] if b is outdated.
+func (r *Registry) CheckCurrent(ctx context.Context, b *Bucket) error {
+	now, err := r.Read(ctx, b.Name)
+	if err == nil && (now.ID != b.ID || now.Gen != b.Gen) {
+		return ErrChanged
+	}
+	return err
 }
 
 // Each calls f for every bucket of an owner ("": anyone) in the order of their names, until

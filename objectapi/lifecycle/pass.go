@@ -20,9 +20,6 @@ import (
 // actionsAtOnce is how many moves or aborts of a bucket run at a time.
 const actionsAtOnce = 4
 
-// errOutdated ends a run whose bucket has changed; the runner begins another.
-var errOutdated = errors.New("the bucket's settings have changed")
-
 // runPass is the job: it goes on with the pass that runs, or begins one that is due.
 func (w *Worker) runPass(ctx context.Context, b *bucket.Bucket, turn *jobs.Turn) (time.Duration, error) {
 	progress, err := decodeProgress(turn.State())
@@ -44,7 +41,7 @@ func (w *Worker) runPass(ctx context.Context, b *bucket.Bucket, turn *jobs.Turn)
 	}
 	r := &run{Worker: w, walk: walk, b: b, turn: turn, pass: progress.Running}
 	switch err := r.finish(ctx, &progress); {
-	case errors.Is(err, errOutdated):
+	case errors.Is(err, bucket.ErrChanged):
 		return 0, nil
 	case err != nil || r.pass.Asked < m.Asked:
 		return 0, err
@@ -91,11 +88,8 @@ func (r *run) finish(ctx context.Context, progress *Progress) error {
 // act carries out the actions of a page.
 func (r *run) act(ctx context.Context, actions []Action) error {
 	// The runner hears of a change within a second, in which many pages could be deleted.
-	switch now, err := r.Buckets.Read(ctx, r.b.Name); {
-	case err != nil:
+	if err := r.Buckets.CheckCurrent(ctx, r.b); err != nil {
 		return err
-	case now.ID != r.b.ID || now.Gen != r.b.Gen:
-		return errOutdated
 	}
 	var deletions, others []*Action
 	for i := range actions {

@@ -22,9 +22,6 @@ const (
 	idlePoll = time.Second
 )
 
-// errChanged ends a run whose bucket is not the newest.
-var errChanged = errors.New("the bucket has changed")
-
 // run is one run of the job. The goroutine of [Notifier.run] owns it; couriers only read the
 // fields above the blank line.
 type run struct {
@@ -53,7 +50,7 @@ func (n *Notifier) run(ctx context.Context, b *bucket.Bucket, turn *jobs.Turn) (
 	} else {
 		err = r.deliver(ctx)
 	}
-	if errors.Is(err, errChanged) {
+	if errors.Is(err, bucket.ErrChanged) {
 		return 0, nil
 	}
 	return jobs.Idle, err
@@ -103,20 +100,11 @@ func (r *run) clear(ctx context.Context) (err error) {
 	}
 	_, err = r.Buckets.Update(ctx, r.bucket, func(now *bucket.Bucket, docs *bucket.Docs) error {
 		if now.Gen != r.bucket.Gen {
-			return errChanged
+			return bucket.ErrChanged
 		}
 		docs[bucket.FieldNotified] = nil
 		return nil
 	})
-	return err
-}
-
-// confirm returns nil if the run's configuration is still the bucket's.
-func (r *run) confirm(ctx context.Context) error {
-	now, err := r.Buckets.Read(ctx, r.bucket.Name)
-	if err == nil && (now.ID != r.bucket.ID || now.Gen != r.bucket.Gen) {
-		return errChanged
-	}
 	return err
 }
 
@@ -127,7 +115,7 @@ func (r *run) sortPage(ctx context.Context) (sorted bool, err error) {
 	if r.after = nil; err != nil || len(page) == 0 {
 		return resumed, err
 	}
-	if err := r.confirm(ctx); err != nil {
+	if err := r.Buckets.CheckCurrent(ctx, r.bucket); err != nil {
 		return false, err
 	}
 	rows, feeds := r.Rows.Under(r.rules, machine.Cause{}), r.config.sort(page)
@@ -189,7 +177,7 @@ func (r *run) tendFeeds(ctx context.Context) (owed bool, err error) {
 }
 
 func (r *run) dropFeed(ctx context.Context, f *machine.Feed) error {
-	if err := r.confirm(ctx); err != nil {
+	if err := r.Buckets.CheckCurrent(ctx, r.bucket); err != nil {
 		return err
 	}
 	n, err := r.Rows.Dequeue(ctx, r.bucket.NS(), f.Name, f.Next)

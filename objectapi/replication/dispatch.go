@@ -20,7 +20,8 @@ func (r *run) dispatch(ctx context.Context) (worked bool, err error) {
 		return false, err
 	}
 	if len(changes) > 0 {
-		if err := r.checkCurrent(ctx); err != nil {
+		// The rows that were just read must be of no newer configuration than the run's.
+		if err := r.Buckets.CheckCurrent(ctx, r.bucket); err != nil {
 			return false, err
 		}
 	}
@@ -34,19 +35,6 @@ func (r *run) dispatch(ctx context.Context) (worked bool, err error) {
 		r.outbox = &changes[len(changes)-1]
 	}
 	return worked, r.dispatchAll(ctx, all, r.route)
-}
-
-// errOutdated ends a run, so that the next begins with the bucket as it is now.
-var errOutdated = errors.New("the bucket has changed")
-
-// checkCurrent makes sure that rows which were just read are of no newer configuration than the
-// run's.
-func (r *run) checkCurrent(ctx context.Context) error {
-	b, err := r.Buckets.Read(ctx, r.bucket.Name)
-	if err == nil && (b.ID != r.bucket.ID || b.Gen != r.bucket.Gen) {
-		return errOutdated
-	}
-	return err
 }
 
 // route fills in where a change goes.

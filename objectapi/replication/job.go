@@ -87,7 +87,7 @@ func (j *Job) Run(ctx context.Context, b *bucket.Bucket, t *jobs.Turn) (time.Dur
 	for {
 		worked, err := r.round(ctx)
 		switch {
-		case errors.Is(err, errOutdated):
+		case errors.Is(err, bucket.ErrChanged):
 			return 0, nil
 		case err != nil || ctx.Err() != nil:
 			return 0, err
