@@ -1,7 +1,6 @@
 package machine
 
 import (
-	"bytes"
 	"context"
 	"slices"
 
@@ -35,17 +34,15 @@ func readShipments(rd store.Reader, d *decoder) (_ []byte, err error) {
 	if err := d.finish(store.KindInvalid, readingBacklog); err != nil {
 		return nil, err
 	}
-	it, err := rd.Iter(colShipment, key, keyAfter(key))
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = closeIter(it, err) }()
 	e := newEncoder()
-	for ok, n := it.SeekGE(key, to), 0; ok && n < MaxShipments && bytes.HasPrefix(it.Suffix(), to); ok, n = it.Next(), n+1 {
-		e.raw(it.Suffix())
-		e.raw(it.Value())
-	}
-	return e.b, nil
+	n := 0
+	err = eachRow(rd, colShipment, key, to, func(suffix, row []byte) (bool, error) {
+		e.raw(suffix)
+		e.raw(row)
+		n++
+		return n == MaxShipments, nil
+	})
+	return e.b, err
 }
 
 // Position is a place among the shipments of a bucket; the zero value is before the first.

@@ -94,19 +94,15 @@ func decodeFormer(b []byte, bad *bool) (f former) {
 }
 
 // markClaimed marks the blobs that an object which has left key may have taken along.
-func (w *wanted) markClaimed(rd store.Reader, key []byte) (err error) {
-	it, err := rd.Iter(colClaim, key, keyAfter(key))
+func (w *wanted) markClaimed(rd store.Reader, key []byte) error {
+	newest := int64(-1)
+	err := eachRow(rd, colClaim, key, nil, func(_, row []byte) (bool, error) {
+		d := newDecoder(row)
+		newest = max(newest, int64(d.u32()))
+		return false, d.finish(store.KindCorrupt, "claim row")
+	})
 	if err != nil {
 		return err
-	}
-	defer func() { err = closeIter(it, err) }()
-	newest := int64(-1)
-	for it.Next() {
-		d := newDecoder(it.Value())
-		newest = max(newest, int64(d.u32()))
-		if err := d.finish(store.KindCorrupt, "claim row"); err != nil {
-			return err
-		}
 	}
 	for blob, i := range w.at {
 		w.named[i] = int64(blob.Created()) <= newest

@@ -108,9 +108,7 @@ func (r *deadRec) drain(tx store.Txn, key []byte, id UploadID, limit int) (left 
 			r.next = n
 			return true, nil
 		}
-		for _, ref := range p.body.refs {
-			tx.Unref(ref)
-		}
+		unrefAll(tx, p.body.refs)
 		tx.Delete(colPart, key, it.Suffix())
 	}
 	return false, nil

@@ -28,30 +28,23 @@ func readFeeds(rd store.Reader, d *decoder) (_ []byte, err error) {
 	if err := d.finish(store.KindInvalid, feeding); err != nil {
 		return nil, err
 	}
-	it, err := rd.Iter(colFeed, []byte{}, keyAfter(nil))
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = closeIter(it, err) }()
 	e := newEncoder()
-	for it.Next() {
-		f, err := decodeFeed(string(it.Suffix()), it.Value())
+	err = eachRow(rd, colFeed, []byte{}, nil, func(name, value []byte) (bool, error) {
+		f, err := decodeFeed(string(name), value)
 		if err != nil {
-			return nil, err
+			return false, err
 		}
 		row, err := f.notice(rd, f.First)
 		if err != nil {
-			return nil, err
+			return false, err
 		}
 		oldest, err := decodeNotice(row)
-		if err != nil {
-			return nil, err
-		}
 		e.str(f.Name)
 		e.bytes(f.encode())
 		e.u64(uint64(oldest.At))
-	}
-	return e.b, nil
+		return false, err
+	})
+	return e.b, err
 }
 
 // Notices returns the oldest notices of a feed, at most [MaxNotices], and the position of the first.

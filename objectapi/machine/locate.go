@@ -110,12 +110,5 @@ func (l *locator) addPage(x *indexRec) error {
 
 // loadPart returns a part that an index names.
 func loadPart(rd store.Reader, key []byte, id UploadID, number int) (*partRec, error) {
-	v, ok, err := rd.Get(colPart, key, rowSuffix(id[:], number))
-	if err != nil {
-		return nil, err
-	}
-	if !ok {
-		return nil, missingRow("part row", key)
-	}
-	return decodePartRec(v)
+	return loadRequired(rd, "part row", rowAddr{colPart, key, rowSuffix(id[:], number)}, decodePartRec)
 }

@@ -25,14 +25,19 @@ func decodeManifest(row []byte) (*body, error) {
 // row of their own. That row is written and deleted with the head row, so that
 // it is not there is damage.
 func loadManifest(rd store.Reader, key []byte, v VersionID) (*body, error) {
-	b, ok, err := rd.Get(colManifest, key, rowSuffix(v[:], 0))
+	return loadRequired(rd, "manifest row", rowAddr{colManifest, key, rowSuffix(v[:], 0)}, decodeManifest)
+}
+
+// loadRequired decodes a row that another row refers to.
+func loadRequired[T any](rd store.Reader, what string, at rowAddr, decode func([]byte) (*T, error)) (*T, error) {
+	b, ok, err := rd.Get(at.col, at.key, at.suffix)
 	if err != nil {
 		return nil, err
 	}
 	if !ok {
-		return nil, missingRow("manifest row", key)
+		return nil, missingRow(what, at.key)
 	}
-	return decodeManifest(b)
+	return decode(b)
 }
 
 // missingRow is the error that a row which another names is not there.
@@ -82,14 +87,7 @@ func decodeIndexRec(b []byte) (*indexRec, error) {
 // loadIndex returns a page of a multipart object's index. As for loadManifest, a
 // missing one is damage.
 func loadIndex(rd store.Reader, key []byte, v VersionID, page int) (*indexRec, error) {
-	b, ok, err := rd.Get(colManifest, key, rowSuffix(v[:], page))
-	if err != nil {
-		return nil, err
-	}
-	if !ok {
-		return nil, missingRow("part index row", key)
-	}
-	return decodeIndexRec(b)
+	return loadRequired(rd, "part index row", rowAddr{colManifest, key, rowSuffix(v[:], page)}, decodeIndexRec)
 }
 
 // writeIndex writes the pages of parts.
