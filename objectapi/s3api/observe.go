@@ -35,6 +35,7 @@ import (
 type observer struct {
 	log        *slog.Logger
 	registerer prometheus.Registerer
+	all        *prometheus.Registry // of the metrics below
 
 	requests *prometheus.CounterVec
 	errors   *prometheus.CounterVec
@@ -57,6 +58,7 @@ type observer struct {
 
 func newObserver(log *slog.Logger, reg prometheus.Registerer, buckets *bucket.Registry) (*observer, error) {
 	o := &observer{
+		all: prometheus.NewRegistry(),
 		log: log, registerer: reg, inventory: inventory.NewMetrics(),
 		replicas: replication.NewMetrics(), tasks: batch.NewTaskCounter(),
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
@@ -89,34 +91,17 @@ func newObserver(log *slog.Logger, reg prometheus.Registerer, buckets *bucket.Re
 		}),
 		lifecycle: lifecycle.NewMetrics(),
 	}
-	return o, o.register()
-}
-
-func (o *observer) collectors() []prometheus.Collector {
-	return []prometheus.Collector{
-		o.requests, o.errors, o.seconds, o.received, o.sent, o.inFlight,
-		o.moved, o.rewrapped, o.events, o.inventory, o.lifecycle, o.logLines, o.byBucket, o.replicas, o.tasks,
+	if reg == nil {
+		return o, nil
 	}
-}
-
-func (o *observer) register() error {
-	if o.registerer == nil {
-		return nil
-	}
-	for _, c := range o.collectors() {
-		if err := o.registerer.Register(c); err != nil {
-			return err
-		}
-	}
-	return nil
+	o.all.MustRegister(o.requests, o.errors, o.seconds, o.received, o.sent, o.inFlight, o.moved, o.rewrapped)
+	o.all.MustRegister(o.events, o.inventory, o.lifecycle, o.logLines, o.byBucket, o.replicas, o.tasks)
+	return o, reg.Register(o.all)
 }
 
 func (o *observer) close() {
-	if o.registerer == nil {
-		return
-	}
-	for _, c := range o.collectors() {
-		o.registerer.Unregister(c)
+	if o.registerer != nil {
+		o.registerer.Unregister(o.all)
 	}
 }
 
