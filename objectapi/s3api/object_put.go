@@ -149,9 +149,6 @@ func (q *request) limitParam(name string) (int, error) {
 	if v == "" {
 		return machine.MaxPage, nil
 	}
-	n, err := strconv.ParseInt(v, 10, 32)
-	if err != nil || n < 0 {
-		return 0, invalidArgument(name, v, "Argument "+name+" must be an integer between 0 and 2147483647")
-	}
-	return min(int(n), machine.MaxPage), nil
+	n, err := q.markerParam(name, v)
+	return min(n, machine.MaxPage), err
 }

@@ -83,23 +83,10 @@ func (q *request) run() error {
 		}
 		defer q.g.strangers.Add(-1)
 	}
-	if err := q.checkEndpoint(); err != nil {
-		return q.fail(err)
-	}
-	if err := q.readOrigin(); err != nil {
-		return q.fail(err)
-	}
-	if err := q.readImport(); err != nil {
-		return q.fail(err)
-	}
-	if err := q.authorize(); err != nil {
-		return q.fail(err)
-	}
-	if err := q.checkMigrationRun(); err != nil {
-		return q.fail(err)
-	}
-	if err := q.chargePublic(); err != nil {
-		return q.fail(err)
+	for _, check := range []func() error{q.checkEndpoint, q.readOrigin, q.readImport, q.authorize, q.checkMigrationRun, q.chargePublic} {
+		if err := check(); err != nil {
+			return q.fail(err)
+		}
 	}
 	if err := refuseUnoffered(q.r.Method, q.r.Header); err != nil {
 		return q.fail(err)
