@@ -1,6 +1,7 @@
 package iam
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/cairn-storage/cairn/store"
@@ -48,33 +49,20 @@ type PublicAccessBlock struct {
 	RestrictPublicBuckets bool // one that exists allows nothing to other accounts
 }
 
-func (b *PublicAccessBlock) flags() [4]*bool {
-	return [...]*bool{&b.BlockPublicAcls, &b.IgnorePublicAcls, &b.BlockPublicPolicy, &b.RestrictPublicBuckets}
-}
-
 // Union returns what either blocks. Both may be nil.
 func (b *PublicAccessBlock) Union(other *PublicAccessBlock) PublicAccessBlock {
-	return *blockOf(b.bits() | other.bits())
-}
-
-func (b *PublicAccessBlock) bits() (bits byte) {
-	if b == nil {
-		return 0
+	b = cmp.Or(b, &PublicAccessBlock{})
+	other = cmp.Or(other, &PublicAccessBlock{})
+	return PublicAccessBlock{
+		BlockPublicAcls:       b.BlockPublicAcls || other.BlockPublicAcls,
+		IgnorePublicAcls:      b.IgnorePublicAcls || other.IgnorePublicAcls,
+		BlockPublicPolicy:     b.BlockPublicPolicy || other.BlockPublicPolicy,
+		RestrictPublicBuckets: b.RestrictPublicBuckets || other.RestrictPublicBuckets,
 	}
-	for i, on := range b.flags() {
-		if *on {
-			bits |= 1 << i
-		}
-	}
-	return bits
 }
 
 func blockOf(bits byte) *PublicAccessBlock {
-	b := &PublicAccessBlock{}
-	for i, on := range b.flags() {
-		*on = bits&(1<<i) != 0
-	}
-	return b
+	return &PublicAccessBlock{BlockPublicAcls: bits&1 != 0, IgnorePublicAcls: bits&2 != 0, BlockPublicPolicy: bits&4 != 0, RestrictPublicBuckets: bits&8 != 0}
 }
 
 // Settings returns those of the account of a canonical id. But for the first time it answers from
