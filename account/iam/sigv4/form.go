@@ -30,15 +30,12 @@ func badField(name, value, message string) error {
 // VerifyPolicy checks the signature of a POST form. The policy is signed as it
 // stands in the form, in base64.
 func (c *Claim) VerifyPolicy(policy, secret string) error {
-	if c.V2 {
-		return c.verifyV2Policy(policy, secret)
+	if c.V2 && c.signsV2(policy, secret) {
+		return nil
 	}
 	s := &Signer{key: signingKey(secret, c.Scope)}
-	if !equal(s.sign(policy), c.signature) {
-		return fail(SignatureDoesNotMatch, "").
-			with("AWSAccessKeyId", c.AccessKey).
-			with("StringToSign", policy).
-			with("SignatureProvided", c.signature)
+	if !c.V2 && equal(s.sign(policy), c.signature) {
+		return nil
 	}
-	return nil
+	return c.mismatch(policy)
 }

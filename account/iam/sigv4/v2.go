@@ -123,14 +123,7 @@ func (c *Claim) verifyV2(r *Request, secret string) error {
 		(c.signsV2(head+bucket+query, secret) || c.signsV2(head+bucket+"/"+query, secret)) {
 		return nil
 	}
-	return c.v2Mismatch(hiddenValues.ReplaceAllString(toSign, "${1}(hidden)"))
-}
-
-func (c *Claim) verifyV2Policy(policy, secret string) error {
-	if c.signsV2(policy, secret) {
-		return nil
-	}
-	return c.v2Mismatch(policy)
+	return c.mismatch(hiddenValues.ReplaceAllString(toSign, "${1}(hidden)"))
 }
 
 func (c *Claim) signsV2(text, secret string) bool {
@@ -140,7 +133,7 @@ func (c *Claim) signsV2(text, secret string) bool {
 	return hmac.Equal(base64.StdEncoding.AppendEncode(nil, mac.Sum(nil)), []byte(strings.ReplaceAll(c.signature, " ", "+")))
 }
 
-func (c *Claim) v2Mismatch(toSign string) error {
+func (c *Claim) mismatch(toSign string) *Error {
 	return fail(SignatureDoesNotMatch, "").
 		with("AWSAccessKeyId", c.AccessKey).
 		with("StringToSign", toSign).

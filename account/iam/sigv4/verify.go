@@ -90,10 +90,7 @@ func (c *Claim) Verify(r *Request, keys *Keys, secret string) (*Signer, error) {
 	toSign := stringToSign(s.time, s.scope, canonical)
 	s.previous = s.sign(toSign)
 	if !equal(s.previous, c.signature) {
-		return nil, fail(SignatureDoesNotMatch, "").
-			with("AWSAccessKeyId", c.AccessKey).
-			with("StringToSign", toSign).
-			with("SignatureProvided", c.signature).
+		return nil, c.mismatch(toSign).
 			with("CanonicalRequest", hiddenValues.ReplaceAllString(string(canonical), "${1}(hidden)"))
 	}
 	return s, nil
