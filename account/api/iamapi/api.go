@@ -45,7 +45,7 @@ func New(cfg access.Config, names store.Names, more map[string]query.Operation) 
 func (a *API) operations() map[string]query.Operation {
 	all := map[string]query.Operation{
 		"CreateUser": writes(a, createUser), "GetUser": reads(a, getUser), "ListUsers": reads(a, listUsers),
-		"UpdateUser": writesOne(a, users, updateUser), "DeleteUser": writes(a, deleteUser),
+		"UpdateUser": writesOne(a, users, updateUser), "DeleteUser": writesOne(a, users, deleteUser),
 
 		"CreateGroup": writes(a, createGroup), "GetGroup": readsOne(a, groups, getGroup), "ListGroups": reads(a, listGroups),
 		"UpdateGroup": writesOne(a, groups, updateGroup), "DeleteGroup": writesOne(a, groups, deleteGroup), "ListGroupsForUser": readsOne(a, users, listGroupsForUser),
@@ -56,7 +56,7 @@ func (a *API) operations() map[string]query.Operation {
 		"UpdateAssumeRolePolicy": writesOne(a, roles, updateAssumeRolePolicy), "DeleteRole": writesOne(a, roles, deleteRole),
 
 		"CreatePolicy": writes(a, createPolicy), "GetPolicy": readsOne(a, policies, getPolicy), "ListPolicies": reads(a, listPolicies),
-		"DeletePolicy": writes(a, deletePolicy), "ListEntitiesForPolicy": readsOne(a, policies, listEntitiesForPolicy),
+		"DeletePolicy": writesOne(a, policies, deletePolicy), "ListEntitiesForPolicy": readsOne(a, policies, listEntitiesForPolicy),
 		"CreatePolicyVersion": writesOne(a, policies, createPolicyVersion), "GetPolicyVersion": reads(a, getPolicyVersion),
 		"ListPolicyVersions": readsOne(a, policies, listPolicyVersions), "DeletePolicyVersion": writes(a, deletePolicyVersion),
 		"SetDefaultPolicyVersion": writes(a, setDefaultPolicyVersion),

@@ -113,11 +113,8 @@ func listPolicies(c *call, in *listPoliciesInput) (*policiesOutput, error) {
 	return &policiesOutput{views, end}, nil
 }
 
-func deletePolicy(c *call, in *subject) (*none, error) {
-	p, err := c.edit(policies, in, nil)
+func deletePolicy(c *call, p *entity, _ *subject) (*none, error) {
 	switch {
-	case err != nil:
-		return nil, err
 	case c.usages()[p.arn] != usage{}:
 		return nil, deleteConflict("Cannot delete a policy attached to entities.")
 	case len(p.policy.Versions) > 1:

@@ -108,11 +108,8 @@ func updateUser(c *call, u *entity, in *updateUserInput) (*none, error) {
 	return nil, nil
 }
 
-func deleteUser(c *call, in *subject) (*none, error) {
-	u, err := c.edit(users, in, nil)
+func deleteUser(c *call, u *entity, _ *subject) (*none, error) {
 	switch {
-	case err != nil:
-		return nil, err
 	case len(u.user.Groups) > 0:
 		return nil, deleteConflict("Cannot delete entity, must remove users from group first.")
 	case len(c.accessKeys(u)) > 0:
