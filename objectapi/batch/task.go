@@ -6,16 +6,15 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
+	"github.com/cairn-storage/cairn/internal/parallel"
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/internal/s3client"
 )
 
 const (
 	sliceTasks = 1000
-	// parallel is how many tasks run at a time.
-	parallel = 8
+	// tasksAtOnce is how many tasks run at a time.
+	tasksAtOnce = 8
 	// tries is how often a task is sent that fails with an internal error.
 	tries = 3
 )
@@ -30,18 +29,13 @@ type result struct {
 // runTasks returns the results of those tasks that ran: all, unless the job is cancelled.
 func (t *turn) runTasks(ctx context.Context, op *Operation, tasks []task) []result {
 	name, a := op.action()
-	results := make([]result, len(tasks))
-	var running errgroup.Group
-	running.SetLimit(parallel)
-	for i := range tasks {
-		running.Go(func() error {
-			if results[i] = t.runTask(ctx, a, tasks[i]); results[i].ran {
-				t.tasks.WithLabelValues(name, results[i].status()).Inc()
-			}
-			return nil
-		})
-	}
-	_ = running.Wait() // errors are in the results
+	results := parallel.Map(tasksAtOnce, tasks, func(k task) result {
+		r := t.runTask(ctx, a, k)
+		if r.ran {
+			t.tasks.WithLabelValues(name, r.status()).Inc()
+		}
+		return r
+	})
 	return slices.DeleteFunc(results, func(r result) bool { return !r.ran })
 }
 

@@ -2,11 +2,12 @@ package alarm
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/cairn-storage/cairn/account/table"
+	"github.com/cairn-storage/cairn/internal/parallel"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -43,17 +44,11 @@ func (b *Book) Deliver(ctx context.Context) {
 	due := b.due
 	b.due = map[queue]bool{}
 	b.mu.Unlock()
-	var g errgroup.Group
-	g.SetLimit(queuesAtOnce)
-	for q := range due {
-		g.Go(func() error {
-			if err := b.deliverFirst(ctx, q); err != nil && ctx.Err() == nil {
-				b.cfg.Logger.Warn("cannot deliver an alarm notification; retrying every minute", "account", q.owner, "target", q.target, "cause", err)
-			}
-			return nil
-		})
-	}
-	_ = g.Wait() // errors were logged
+	parallel.Do(queuesAtOnce, slices.Collect(maps.Keys(due)), func(q queue) {
+		if err := b.deliverFirst(ctx, q); err != nil && ctx.Err() == nil {
+			b.cfg.Logger.Warn("cannot deliver an alarm notification; retrying every minute", "account", q.owner, "target", q.target, "cause", err)
+		}
+	})
 }
 
 func (b *Book) deliverFirst(ctx context.Context, q queue) error {
