@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 // Kubernetes stores IDs, and Cairn stores names and keys.
@@ -63,7 +64,7 @@ func TestACallOutlivesItsCaller(t *testing.T) {
 			defer cancel()
 			_, err := c.intercept(ctx, &spec.CreateVolumeRequest{Name: name}, &grpc.UnaryServerInfo{}, func(ctx context.Context, _ any) (_ any, err error) {
 				if name == "slow" && !finished[name] {
-					err = sleep(ctx, 25*time.Second)
+					err = retry.Sleep(ctx, 25*time.Second)
 					finished[name] = err == nil
 				}
 				return nil, err

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 // A node reserves a block volume before it maps it, and Cairn rejects the requests of all others.
@@ -137,7 +138,7 @@ func checkNoOtherUser(ctx context.Context, api *client.Client, v *client.Volume,
 		if status.Code(err) != codes.Unavailable || !time.Now().Before(end) {
 			return err
 		}
-		if err := sleep(ctx, time.Second/2); err != nil {
+		if err := retry.Sleep(ctx, time.Second/2); err != nil {
 			return err
 		}
 		v, err = api.GetVolume(ctx, v.ID)
@@ -208,7 +209,7 @@ func awaitSilence(ctx context.Context, api *client.Client, volume string, watche
 	// An owner that has just taken over needs a moment to hear from them.
 	wait := firstLook
 	for {
-		if err := sleep(ctx, wait); err != nil {
+		if err := retry.Sleep(ctx, wait); err != nil {
 			return err
 		}
 		elapsed := time.Since(since)
@@ -268,13 +269,4 @@ func (n *node) release(ctx context.Context, volume, host string) error {
 		s.do(ctx, "unregister", me.Key, "")
 	}
 	return ignoreNotFound(s.err)
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
 }

@@ -8,6 +8,8 @@ import (
 	spec "github.com/container-storage-interface/spec/lib/go/csi"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 func (n *node) NodeExpandVolume(ctx context.Context, req *spec.NodeExpandVolumeRequest) (*spec.NodeExpandVolumeResponse, error) {
@@ -19,10 +21,7 @@ func (n *node) NodeExpandVolume(ctx context.Context, req *spec.NodeExpandVolumeR
 		resp.CapacityBytes, err = n.expand(ctx, t, h, req)
 		return err
 	})
-	if status.Code(asStatus(err)) == codes.FailedPrecondition { // the kubelet would not retry while the volume is in use
-		err = status.Error(codes.Internal, messageOf(err))
-	}
-	return resp, err
+	return resp, recode(err, codes.FailedPrecondition, codes.Internal) // the kubelet would not retry while the volume is in use
 }
 
 // expand returns the volume's new size.
@@ -76,7 +75,7 @@ func (t *turn) awaitSize(ctx context.Context, volume string, bytes int64) (*mapp
 		case time.Now().After(end):
 			return nil, status.Errorf(codes.Unavailable, "%s still has %d bytes, and its state is %s; see /var/log/cairn/volume-%s.log on the node", m.Device, m.Bytes, m.State, volume)
 		}
-		if err := sleep(ctx, 250*time.Millisecond); err != nil {
+		if err := retry.Sleep(ctx, 250*time.Millisecond); err != nil {
 			return nil, err
 		}
 	}

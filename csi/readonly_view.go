@@ -10,6 +10,8 @@ import (
 	"github.com/moby/sys/mountinfo"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 // A read-only mount of a device's file does not stop writes to the device. So pods that may only
@@ -74,7 +76,7 @@ func (t *turn) removeViews(ctx context.Context, device string) error {
 		if time.Now().After(end) {
 			return status.Errorf(codes.FailedPrecondition, "the read-only device %s is still open; stop the process that reads it", left[0])
 		}
-		if err := sleep(ctx, 50*time.Millisecond); err != nil {
+		if err := retry.Sleep(ctx, 50*time.Millisecond); err != nil {
 			return err
 		}
 	}
