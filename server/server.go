@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/internal/egress"
 	"github.com/cairn-storage/cairn/internal/forwarded"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/objectapi/sse"
@@ -123,7 +125,11 @@ func (s *Server) start(ctx context.Context) error {
 		return err
 	}
 	if s.cfg.Founder {
-		if _, _, err := s.RootCredentials(ctx); err != nil {
+		err := s.onceAvailable(ctx, func(ctx context.Context) error {
+			_, _, err := s.RootCredentials(ctx)
+			return err
+		})
+		if err != nil {
 			return fmt.Errorf("access key of the root account: %w", err)
 		}
 	}
@@ -139,12 +145,28 @@ func (s *Server) start(ctx context.Context) error {
 		}
 	}
 	if s.cfg.Founder {
-		if err := s.CreateBuckets(ctx); err != nil {
+		if err := s.onceAvailable(ctx, s.CreateBuckets); err != nil {
 			return err
 		}
 	}
 	s.node.AddToReport(s.report)
 	return s.emit(Ready)
+}
+
+// onceAvailable repeats a step of the start while the metadata is unavailable. After a power loss the
+// nodes return one by one, and a node that exits meanwhile may be the one that the quorum lacks.
+func (s *Server) onceAvailable(ctx context.Context, step func(context.Context) error) error {
+	backoff := retry.Exponential(100*time.Millisecond, 5*time.Second)
+	for {
+		err := step(ctx)
+		if !store.Is(err, store.KindUnavailable) && !store.Is(err, store.KindTimeout) {
+			return err
+		}
+		s.cfg.Logger.Warn("waiting for the metadata before serving clients", "cause", err)
+		if err := backoff.Wait(ctx); err != nil {
+			return err
+		}
+	}
 }
 
 func (s *Server) emit(e Event) error {

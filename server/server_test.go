@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 
@@ -17,6 +18,7 @@ import (
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/local"
 	"github.com/cairn-storage/cairn/server"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const anyPort = "127.0.0.1:0"
@@ -93,6 +95,31 @@ func TestStartAndClose(t *testing.T) {
 	for _, addr := range listeners {
 		require.ErrorIs(t, dial(addr), syscall.ECONNREFUSED, addr)
 	}
+}
+
+// shakyNames fails its first listings of accounts, as during an election.
+type shakyNames struct {
+	store.Names
+	listings atomic.Int32
+}
+
+func (n *shakyNames) ListNames(ctx context.Context, kind store.NameKind, owner, after string, limit int) ([]store.Name, error) {
+	if kind == store.NameAccount && owner == "root" && n.listings.Add(1) <= 2 {
+		return nil, store.Errorf(store.KindUnavailable, "list names", "no quorum")
+	}
+	return n.Names.ListNames(ctx, kind, owner, after, limit)
+}
+
+func TestRestartedFounderOutwaitsALostQuorum(t *testing.T) {
+	cfg := newConfig(t)
+	cfg.Founder = true
+	shaky := &shakyNames{Names: cfg.Names}
+	for _, cfg.Names = range []store.Names{cfg.Names, shaky} {
+		s, err := server.Start(t.Context(), cfg)
+		require.NoError(t, err)
+		require.NoError(t, s.Close())
+	}
+	require.Greater(t, shaky.listings.Load(), int32(2))
 }
 
 func TestStartVariants(t *testing.T) {
