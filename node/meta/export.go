@@ -120,11 +120,6 @@ func (e *Export) scanColumn(ranges []*pb.RangeRow, col store.Col, visit RowFunc)
 func (e *Export) Changes(ctx context.Context, since Position, ranges []*pb.RangeRow, visit RowFunc) (known bool, err error) {
 	keys, known := e.source.tracker.between(ctx, since, e.Index)
 	slices.SortFunc(keys, func(a, b string) int { return cmp.Or(cmp.Compare(a[1:9], b[1:9]), cmp.Compare(a, b)) })
-	it, err := e.rows.Iter(nil, nil) // the values of Get would stay in memory until Close
-	if err != nil {
-		return false, err
-	}
-	defer it.Close()
 	for _, key := range keys {
 		exported := exportKey(nil, []byte(key))
 		i, err := RangeOfExported(ranges, exported)
@@ -134,27 +129,20 @@ func (e *Export) Changes(ctx context.Context, since Position, ranges []*pb.Range
 		if i < 0 {
 			continue
 		}
-		value, err := e.seek(it, []byte(key))
+		// Unlike a seek, Get does not read the older levels of a row that has changed recently.
+		value, ok, err := e.rows.Get([]byte(key))
 		if err != nil {
 			return false, err
+		}
+		if ok {
+			value = nonNil(value)
 		}
 		if err := visit(exported, value); err != nil {
 			return false, err
 		}
+		e.rows.ReleaseValues()
 	}
-	return known, it.Close()
-}
-
-// seek returns the value of a row, or nil.
-func (e *Export) seek(it *raftgroup.Iterator, key []byte) ([]byte, error) {
-	if it.SeekGE(key) && bytes.Equal(it.Key(), key) {
-		return nonNil(it.Value()), nil
-	}
-	value, ok, err := e.rows.Get(key) // a seek does not tell an error from a missing row
-	if !ok {
-		return nil, err
-	}
-	return nonNil(value), nil
+	return known, nil
 }
 
 // Latest returns the value that a row has at the replica now, or nil.
