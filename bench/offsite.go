@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log"
 	"math/rand/v2"
 	"os"
 	"os/exec"
@@ -66,6 +67,7 @@ func takePoint(ctx context.Context, s *system) (cpu, sent float64, err error) {
 		}
 		return err
 	})
+	log.Printf("a run sent %.1f MiB with %v of CPU", sent/mib, time.Duration(cpu))
 	return cpu, sent, err
 }
 
@@ -175,6 +177,7 @@ func offsiteFirst(ctx context.Context, s *system) ([]float64, error) {
 	if err != nil {
 		return nil, err
 	}
+	log.Printf("p99 %v before and %v during a run; rclone sync took %v of CPU", before, during, time.Duration(servers+own))
 	cpu, _, err := takePoint(ctx, s)
 	return []float64{cpu / (servers + own), float64(during) / float64(before)}, errors.Join(err, empty())
 }

@@ -23,6 +23,10 @@ type OffsiteStatus struct {
 	Vanished []string `json:"vanished,omitempty"`
 	// Missing counts the objects of all kept points that the target lacked at the last sweep.
 	Missing int64 `json:"missing,omitempty"`
+	// Excluded counts the resources that a tag left out of the last point. Dropped names the first of
+	// those that were backed up before, until [Client.ForgetOffsiteExclusions] is called.
+	Excluded int      `json:"excluded,omitempty"`
+	Dropped  []string `json:"dropped,omitempty"`
 	// KitShown reports whether anybody has asked for the recovery kit.
 	KitShown bool `json:"kit_shown"`
 }
@@ -79,6 +83,10 @@ type OffsiteKit struct {
 	Key      string `json:"cluster_key"` // in hex
 	Cluster  string `json:"cluster"`     // the ID, in hex
 	Region   string `json:"region"`
+	// TargetRegion is the region of the target's bucket.
+	TargetRegion string `json:"target_region,omitempty"`
+	// BackupKeys has a key in hex for each restore that the cluster descends from, the last one last.
+	BackupKeys []string `json:"backup_keys,omitempty"`
 	// RootKeys names the root keys that must be kept too.
 	RootKeys []string `json:"root_keys,omitempty"`
 	Restore  string   `json:"restore"` // the command, for people
@@ -116,6 +124,8 @@ type OffsiteRestored struct {
 	// Faults counts the items that could not be restored, and Damaged names the first of them.
 	Faults  int64    `json:"faults"`
 	Damaged []string `json:"damaged,omitempty"`
+	// Notes says how access to the copy of one resource differs from that to the original.
+	Notes []string `json:"notes,omitempty"`
 }
 
 // RunOffsite takes a point now, after any run that is in progress. progress may be nil. Only ctx
@@ -137,6 +147,11 @@ func (c *Client) OffsiteContents(ctx context.Context, point string) (*OffsiteCon
 // ForgetOffsitePoints accepts the loss of the points in [OffsiteStatus.Vanished].
 func (c *Client) ForgetOffsitePoints(ctx context.Context) error {
 	return c.exec(ctx, newRequest("POST /v1/offsite/forget"))
+}
+
+// ForgetOffsiteExclusions accepts that tags have ended the backup of some resources.
+func (c *Client) ForgetOffsiteExclusions(ctx context.Context) error {
+	return c.exec(ctx, newRequest("POST /v1/offsite/forget-excluded"))
 }
 
 // OffsiteKit returns the recovery kit.

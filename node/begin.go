@@ -84,7 +84,7 @@ func (n *Node) openClients(writer uint32) {
 	})
 	n.onClose(func() error { n.blobs.Close(); return nil })
 	n.onClose(upload.Serve(n.fabric, upload.Source{
-		Meta: n.meta, Blobs: n.blobs, Machines: n.opts.Machines, Key: n.clusterKey(), Slowdown: n.root.Live().Slowdown, Short: n.host.Short,
+		Meta: n.meta, Blobs: n.blobs, Machines: n.opts.Machines, Key: n.clusterKey(), View: view, Slowdown: n.root.Live().Slowdown, Short: n.host.Short,
 	}).Close)
 	n.logs = journal.NewClient(n.fabric, view, n.root.Live())
 	n.filler = fill.Start(fill.Config{

@@ -110,7 +110,7 @@ func (n *Node) heartbeat() *pb.HeartbeatRequest {
 		r.UsedFallbacks = *used
 	}
 	if n.isReady() {
-		r.Slowdown = n.blobs.Slowdown()
+		r.Slowdown = slowdownOf(n)
 		if began, ok := n.blobs.OldestRead(); ok {
 			r.OldestReadMs = began.UnixMilli()
 		}

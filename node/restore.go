@@ -18,6 +18,7 @@ import (
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/meta"
 	"github.com/cairn-storage/cairn/node/mirror"
+	"github.com/cairn-storage/cairn/node/offsite/record"
 	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/node/root"
@@ -48,11 +49,12 @@ type Restored struct {
 // restorer restores one node.
 type restorer struct {
 	root.Restoration
-	cfg      *config.Config
-	from     *backup.Backup
-	machines []store.Machine
-	fs       vfs.FS     // of the metadata
-	view     *root.View // as the backup has it
+	cfg        *config.Config
+	from       *backup.Backup
+	machines   []store.Machine
+	fs         vfs.FS     // of the metadata
+	view       *root.View // as the backup has it
+	signingKey []byte     // of a cluster that came from an off-site backup
 }
 
 // Restore gives a stopped node without metadata its identity and its replicas from a backup.
@@ -67,7 +69,11 @@ func Restore(ctx context.Context, cfg *config.Config, from *backup.Backup, era s
 	if err := root.CheckVersion(view.Cluster(), nodeRow(cfg, [16]byte{})); err != nil {
 		return nil, err
 	}
-	r := &restorer{cfg: cfg, from: from, machines: o.Machines, fs: cmp.Or(o.MetaFS, vfs.Default), view: view}
+	keys, err := record.KeysOf(view, from.Key)
+	if err != nil {
+		return nil, err
+	}
+	r := &restorer{cfg: cfg, from: from, machines: o.Machines, fs: cmp.Or(o.MetaFS, vfs.Default), view: view, signingKey: keys.Signing}
 	r.Era, r.Incarnation = cmp.Or(era, store.Era(view.Cluster().Era+1)), r.incarnation
 	id, err := r.identity()
 	if err != nil {
@@ -128,7 +134,7 @@ func viewOf(ctx context.Context, b *backup.Backup) (*root.View, error) {
 
 // derive returns 32 secret bytes that all nodes of this restore come to, and no others.
 func (r *restorer) derive(use string) []byte {
-	mac := hmac.New(sha256.New, r.from.Key[:])
+	mac := hmac.New(sha256.New, slices.Concat(r.from.Key[:], r.signingKey))
 	fmt.Fprintf(mac, "cairn restore\n%s\n%d\n%s", r.from.ID, r.Era, use)
 	return mac.Sum(nil)
 }
@@ -167,7 +173,7 @@ func (r *restorer) identity() (*Identity, error) {
 	id := &Identity{
 		Cluster: r.view.Cluster().ClusterId, Node: nodeID(row), Name: row.Name, Zone: row.Zone,
 		Incarnation: r.incarnation(nodeID(row)), Era: r.Era, Restoring: true, NewDir: true,
-		Seeds: seedsOf(r.view, nodeID(row)), ClusterKey: r.from.Key[:], CACert: string(ca.CertPEM),
+		Seeds: seedsOf(r.view, nodeID(row)), ClusterKey: r.from.Key[:], SigningKey: r.signingKey, CACert: string(ca.CertPEM),
 		ClusterVersion: r.view.Cluster().FeatureLevel, ClusterRelease: r.view.Cluster().Release,
 		CAGeneration: r.view.Cluster().CaGeneration, AdminTLS: r.view.Cluster().AdminTls,
 	}

@@ -33,7 +33,6 @@ type OffsiteUpload struct {
 	Ranges         []*RangeRow            `protobuf:"bytes,6,rep,name=ranges,proto3" json:"ranges,omitempty"`                                           // those to upload, in order
 	Scope          []byte                 `protobuf:"bytes,7,opt,name=scope,proto3" json:"scope,omitempty"`                                             // see OffsiteGroup
 	Previous       *OffsiteGroup          `protobuf:"bytes,8,opt,name=previous,proto3" json:"previous,omitempty"`                                       // absent: write a base
-	Resend         []string               `protobuf:"bytes,9,rep,name=resend,proto3" json:"resend,omitempty"`                                           // objects that the target has, but damaged
 	BytesPerSecond int64                  `protobuf:"varint,10,opt,name=bytes_per_second,json=bytesPerSecond,proto3" json:"bytes_per_second,omitempty"` // 0: no limit
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -121,13 +120,6 @@ func (x *OffsiteUpload) GetScope() []byte {
 func (x *OffsiteUpload) GetPrevious() *OffsiteGroup {
 	if x != nil {
 		return x.Previous
-	}
-	return nil
-}
-
-func (x *OffsiteUpload) GetResend() []string {
-	if x != nil {
-		return x.Resend
 	}
 	return nil
 }
@@ -723,7 +715,7 @@ const file_offsite_proto_rawDesc = "" +
 	"\n" +
 	"\roffsite.proto\x12\x05cairn\x1a\fbackup.proto\x1a\n" +
 	"call.proto\x1a\n" +
-	"root.proto\"\xb7\x02\n" +
+	"root.proto\"\x9f\x02\n" +
 	"\rOffsiteUpload\x12\x10\n" +
 	"\x03pin\x18\x01 \x01(\tR\x03pin\x12\x16\n" +
 	"\x06target\x18\x02 \x01(\tR\x06target\x12\x1a\n" +
@@ -732,8 +724,7 @@ const file_offsite_proto_rawDesc = "" +
 	"\x06series\x18\x05 \x01(\tR\x06series\x12'\n" +
 	"\x06ranges\x18\x06 \x03(\v2\x0f.cairn.RangeRowR\x06ranges\x12\x14\n" +
 	"\x05scope\x18\a \x01(\fR\x05scope\x12/\n" +
-	"\bprevious\x18\b \x01(\v2\x13.cairn.OffsiteGroupR\bprevious\x12\x16\n" +
-	"\x06resend\x18\t \x03(\tR\x06resend\x12(\n" +
+	"\bprevious\x18\b \x01(\v2\x13.cairn.OffsiteGroupR\bprevious\x12(\n" +
 	"\x10bytes_per_second\x18\n" +
 	" \x01(\x03R\x0ebytesPerSecond\"I\n" +
 	"\vOffsitePoll\x12\x10\n" +

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 
 	"github.com/cairn-storage/cairn/account/kms/rootkey"
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/server/gateway"
 	"github.com/cairn-storage/cairn/server/offsite"
 	"github.com/cairn-storage/cairn/server/offsite/single"
@@ -27,6 +28,9 @@ func (s *Server) startOffsite() error {
 	return nil
 }
 
+// UnsavedKit returns the recovery kit of an off-site backup that was just set up, or nil.
+func (s *Server) UnsavedKit(ctx context.Context) *client.OffsiteKit { return s.offsite.UnsavedKit(ctx) }
+
 // neededRootKeys returns the names of the external root keys that wrap stored keys.
 func (s *Server) neededRootKeys() (names []string) {
 	for _, k := range s.rootKeys.Report().Keys {
@@ -39,7 +43,7 @@ func (s *Server) neededRootKeys() (names []string) {
 
 func (s *Server) singleRestores() *single.Cluster {
 	return &single.Cluster{
-		Store: s.cfg.Engine.Store(), Machines: StateMachines(), ClusterKey: s.node.ClusterKey(), RootKeys: s.cfg.RootKeys,
+		Store: s.cfg.Engine.Store(), Machines: StateMachines(), ClusterKey: s.node.ClusterKey(), RootKeys: s.cfg.RootKeys, Region: s.cfg.Settings.Region,
 		IAM: s.iam, Keys: s.kms, BucketKeys: s.bucketKeys, Volumes: s.volumes.Service, Files: s.files.Catalog, S3: s.s3, Logger: s.cfg.Logger,
 	}
 }

@@ -113,7 +113,7 @@ func (r *Restore) create(ctx context.Context, staged catalog.SnapshotID) error {
 	if _, err := r.To.families.CompleteSnapshot(ctx, staged.Family, staged.Number); err != nil {
 		return err
 	}
-	_, err := r.To.Create(ctx, r.Owner, &CreateVolume{Name: r.Name, Snapshot: staged, Attributes: machine.Attributes{Spec: r.Volume.Spec}})
+	_, err := r.To.Create(ctx, r.Owner, &CreateVolume{Name: r.Name, Snapshot: staged, Attributes: machine.Attributes{Spec: r.Volume.Spec, Tags: r.Volume.Tags}})
 	return err
 }
 

@@ -157,7 +157,7 @@ groups:
           runbook_url: https://github.com/cairn-storage/cairn/blob/main/docs/operate/alerts.md#cairnbackupmissing
 
       - alert: CairnOffsiteBackupAtRisk
-        expr: cluster_condition:cairn_condition:agreed{condition=~"offsite-late|offsite-failed|offsite-damaged|offsite-kit-unsaved"}
+        expr: cluster_condition:cairn_condition:agreed{condition=~"offsite-late|offsite-failed|offsite-damaged|offsite-excluded|offsite-kit-unsaved"}
         for: 1h
         labels: {severity: warning}
         annotations:
@@ -319,7 +319,7 @@ groups:
             condition!~"data-unreadable|journal-lost|journal-unavailable|data-lost|redundancy-reduced|repairing|debts|bad-shards|journal-damaged",
             condition!~"group-reduced|replica-behind|replica-muted|disk-failed|disk-missing|disk-out|disk-slow|journal-missing",
             condition!~"damage-found|volume-impaired|scrub-overdue|comparison-overdue|no-recent-backup|backup-failed|cluster-full",
-            condition!~"offsite-late|offsite-failed|offsite-damaged|offsite-kit-unsaved",
+            condition!~"offsite-late|offsite-failed|offsite-damaged|offsite-excluded|offsite-kit-unsaved",
             condition!~"metadata-disk-hung|disk-hung|debts-unknown|data-unwritable",
             condition!~"metadata-disk-full|disk-nearly-full|disk-full|journal-full|clock-skew|versions-differ",
           }

@@ -47,3 +47,8 @@ func (c *Client) Imported(ctx context.Context, id store.BlobID) bool {
 	}
 	return true
 }
+
+// SlowdownDuringBackup is [Client.Slowdown] for a time whose latencies must not become the usual ones.
+func (c *Client) SlowdownDuringBackup() uint32 {
+	return c.latencies.slowdown(func() bool { return false })
+}

@@ -3,6 +3,8 @@ package health
 import (
 	"cmp"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/cairn-storage/cairn/client"
@@ -36,6 +38,16 @@ func (f *Facts) offsite() *client.OffsiteStatus {
 		}
 	}
 	return nil
+}
+
+func (f *Facts) offsiteTargets() (all []string) {
+	for _, n := range f.Nodes {
+		if url := f.ReportOf(n.Id).GetOffsiteTarget(); url != "" {
+			all = append(all, strings.TrimSuffix(url, "/"))
+		}
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
 }
 
 func okOffsite(v *view) string {
@@ -73,6 +85,13 @@ func findOffsite(v *view) (found []Condition) {
 	if s.Missing > 0 {
 		add("offsite-damaged", Warning, fmt.Sprintf("the target lacks %d of the objects that kept off-site points need", s.Missing),
 			"find the cause at the target; `cairn offsite verify --point` names what each point has lost")
+	}
+	if len(s.Dropped) > 0 {
+		add("offsite-excluded", Warning, "the tag cairn-offsite=exclude has ended the off-site backup of "+list(s.Dropped),
+			"remove the tag, or accept it with `cairn offsite forget --excluded`")
+	}
+	if targets := v.Facts.offsiteTargets(); len(targets) > 1 {
+		add("offsite-failed", Warning, "the nodes have different off-site targets: "+list(targets), "give all nodes the same offsite.target")
 	}
 	if s.VerifyError != "" {
 		add("offsite-failed", Warning, "the off-site backup could not be verified: "+s.VerifyError, "repair the target, then run `cairn offsite verify`")

@@ -29,7 +29,12 @@ func TestOffsiteConditions(t *testing.T) {
 		"warning offsite-damaged: gone":  func(f *Facts) { f.Offsite.Vanished = []string{"point"} },
 		"warning offsite-failed: verify": func(f *Facts) { f.Offsite.VerifyError = "denied" },
 		"warning offsite-kit-unsaved":    func(f *Facts) { f.Offsite.KitShown = false },
-		"warning restoring":              func(f *Facts) { f.Cluster.Importing = true },
+		"warning offsite-excluded":       func(f *Facts) { f.Offsite.Dropped = []string{"bucket b"} },
+		"warning offsite-failed: targets": func(f *Facts) {
+			f.Nodes = append(f.Nodes, &pb.NodeRow{Id: 2})
+			f.Reports[2] = &Report{ReportReply: &pb.ReportReply{OffsiteTarget: "/other"}}
+		},
+		"warning restoring": func(f *Facts) { f.Cluster.Importing = true },
 	} {
 		f := &Facts{
 			Now: now.Add(2 * time.Hour), Cluster: &pb.ClusterRow{FeatureLevel: uint32(version.V4)}, Nodes: []*pb.NodeRow{{Id: 1}},

@@ -61,6 +61,11 @@ func decodePolicy(doc []byte) (_ *Policy, err error) {
 // Doc returns the stored form.
 func (p *Policy) Doc() ([]byte, error) { return json.Marshal(p) }
 
+// PolicyDoc returns the stored form of a policy whose principals are bound already.
+func PolicyDoc(p iam.ResourcePolicy) ([]byte, error) {
+	return (&Policy{Format: policyFormat, ResourcePolicy: p}).Doc()
+}
+
 // Public reports whether the policy allows something to callers that it does not name.
 func (p *Policy) Public() bool { return p.compiled.Public() }
 

@@ -34,11 +34,15 @@ func (h offsiteHandler) contents(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return h.restores.Contents(r.Context(), point)
+	return single.Contents(r.Context(), point, h.restores.Machines)
 }
 
 func (h offsiteHandler) forget(r *http.Request) (any, error) {
 	return OK{true}, h.service.Forget(r.Context())
+}
+
+func (h offsiteHandler) forgetExcluded(r *http.Request) (any, error) {
+	return OK{true}, h.service.ForgetExcluded(r.Context())
 }
 
 func (h offsiteHandler) kit(r *http.Request) (any, error) { return h.service.Kit(r.Context()) }

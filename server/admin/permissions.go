@@ -165,6 +165,7 @@ var permissions = map[string]permission{
 	"GET /v1/offsite/points":           asRoot.ofEveryAccount().revealing(),
 	"GET /v1/offsite/points/{point}":   asRoot.ofEveryAccount().revealing(),
 	"POST /v1/offsite/forget":          asRoot,
+	"POST /v1/offsite/forget-excluded": asRoot,
 	"POST /v1/offsite/kit":             asRoot.ofEveryAccount().revealing(),
 	"POST /v1/offsite/run":             asRoot.ofEveryAccount().revealing(),
 	"POST /v1/offsite/verify":          asRoot.ofEveryAccount().revealing(),

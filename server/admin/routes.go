@@ -134,6 +134,7 @@ func (h offsiteHandler) register(m authorizingMux) {
 	m.HandleFunc("GET /v1/offsite/points", answer(h.points))
 	m.HandleFunc("GET /v1/offsite/points/{point}", answer(h.contents))
 	m.HandleFunc("POST /v1/offsite/forget", answer(h.forget))
+	m.HandleFunc("POST /v1/offsite/forget-excluded", answer(h.forgetExcluded))
 	m.HandleFunc("POST /v1/offsite/kit", answer(h.kit))
 	m.HandleFunc("POST /v1/offsite/run", answerWithProgress(h.run))
 	m.HandleFunc("POST /v1/offsite/verify", answerWithProgress(h.verify))

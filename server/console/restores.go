@@ -134,5 +134,5 @@ func (v *visit) restoreState(r restore) any {
 	case r.result.Faults > 0:
 		return []any{ui.Badge(ui.Warning, "incomplete"), ui.More(ui.Counted(r.result.Faults, "item")+" could not be restored", ui.List(r.result.Damaged))}
 	}
-	return []any{ui.Badge(ui.Good, "complete"), ui.Muted(ui.Counted(r.result.Items, "item"), ", ", ui.Bytes(r.result.Bytes))}
+	return []any{ui.Badge(ui.Good, "complete"), ui.Muted(ui.Counted(r.result.Items, "item"), ", ", ui.Bytes(r.result.Bytes)), ui.Muted(capital(strings.Join(r.result.Notes, "; ")))}
 }

@@ -33,7 +33,9 @@ func (r *run) expire(ctx context.Context, succeeded bool) error {
 	if err != nil || !due {
 		return err
 	}
-	missing, err := expire.Sweep(ctx, r.to, points.Kept, r.meter)
+	limited := r.to
+	limited.Store = r.link.To(r.to.Store)
+	missing, err := expire.Sweep(ctx, limited, points.Kept, r.meter)
 	if err != nil {
 		return err
 	}
@@ -64,7 +66,7 @@ func (r *run) sweepDue(state *record.Record, succeeded bool) bool {
 	case !succeeded:
 		return state.Garbage
 	}
-	return len(r.resend) > 0 || r.now().Sub(state.Swept).Abs() >= r.cfg.Settings.VerifyInterval
+	return r.mending || r.now().Sub(state.Swept).Abs() >= r.cfg.Settings.VerifyInterval
 }
 
 // Forget accepts the loss of the points that have vanished.

@@ -66,7 +66,7 @@ func (s *Service) verifyJob() schedule.Job {
 		}
 		interval := s.cfg.Settings.VerifyInterval
 		last := cmp.Or(state.Verified, &client.OffsiteVerification{})
-		replaced := last.Faults > 0 && len(state.Resend) == 0 && state.Newest.Taken.After(last.At)
+		replaced := last.Faults > 0 && state.Damage.Reports == 0 && state.Newest.Taken.After(last.At)
 		if age := s.cfg.Now().Sub(last.At).Abs(); age < interval && !replaced {
 			return schedule.After(interval-age, "the next check"), nil
 		}

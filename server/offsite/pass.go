@@ -55,7 +55,10 @@ func (r *run) upload(ctx context.Context, point *archive.Point) error {
 	}
 	pass := &upload.Pass{
 		Fabric: r.node.Fabric(), Cut: cut, Map: view, Point: point, Location: r.location, Meter: r.meter,
-		Previous: r.previous, Series: string(r.newest), Resend: r.resend, BytesPerSecond: r.cfg.Settings.BytesPerSecond(),
+		Series: string(r.newest), Name: newNamer(r.cfg.Store, view), BytesPerSecond: r.cfg.Settings.BytesPerSecond(),
+	}
+	if !r.mending {
+		pass.Previous = r.previous
 	}
 	err = pass.Run(bounded)
 	if err != nil && bounded.Err() != nil && ctx.Err() == nil {
@@ -66,7 +69,7 @@ func (r *run) upload(ctx context.Context, point *archive.Point) error {
 
 // describe fills in what the services know of a point.
 func (r *run) describe(ctx context.Context, point *archive.Point, view *root.View, volumes *control.Cut) (err error) {
-	if archive.FolderOf(view.Cluster(), r.node.ClusterKey()) != r.folder {
+	if archive.FolderOf(view.Cluster(), r.keys) != r.folder {
 		return store.Errorf(store.KindUnavailable, "take an off-site point", "the cluster was recovered meanwhile")
 	}
 	point.ClusterVersion = uint32(view.Version())
@@ -76,7 +79,10 @@ func (r *run) describe(ctx context.Context, point *archive.Point, view *root.Vie
 		point.Gaps = append(point.Gaps, brief(fmt.Sprintf("volume %s may lack recent writes: %v", id, volumes.Failed[id])))
 	}
 	point.Excluded, err = r.excluded(ctx, view, volumes)
-	return err
+	if err != nil {
+		return err
+	}
+	return r.noteDropped(ctx, view, point.Excluded)
 }
 
 // holdCollection keeps the blobs that rows refer to from now on, unless clients need their space.

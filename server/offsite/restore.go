@@ -119,7 +119,14 @@ func (r Restore) load(ctx context.Context, order *restore.Order, meter *record.M
 		}
 	}
 	cluster := node.RestoreTarget(r.Node)
-	if err := cluster.Load(ctx, contents, meter, report); err != nil {
+	keys, err := order.Keys()
+	if err != nil {
+		return err
+	}
+	if err := keys.Inherit(ctx, cluster.Root, cluster.SigningKey); err != nil {
+		return err
+	}
+	if err := cluster.Load(ctx, contents, namerOfPoint(contents, cluster.Machines), meter, report); err != nil {
 		return err
 	}
 	if err := control.DropJournals(ctx, r.Node.Store(), point.Volumes, report); err != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/offsite/archive"
 	"github.com/cairn-storage/cairn/node/offsite/record"
+	"github.com/cairn-storage/cairn/node/offsite/target"
 	"github.com/cairn-storage/cairn/node/offsite/upload"
 	"github.com/cairn-storage/cairn/node/offsite/verify"
 	pb "github.com/cairn-storage/cairn/proto"
@@ -59,7 +60,7 @@ func (s *Service) tryRun(ctx context.Context, at site, meter *record.Meter) (cli
 	}
 	defer s.local.Release(1)
 	meter.Begin("reading the target", 0)
-	r := &run{cfg: &s.cfg, lease: lease{site: at, task: rand.Text(), now: s.cfg.Now, meter: meter}}
+	r := &run{cfg: &s.cfg, link: s.link, lease: lease{site: at, task: rand.Text(), now: s.cfg.Now, meter: meter}}
 	state, err := r.acquire(ctx, s.cfg.Settings.Interval)
 	if err != nil {
 		return client.OffsitePoint{}, err
@@ -76,12 +77,13 @@ func (s *Service) tryRun(ctx context.Context, at site, meter *record.Meter) (cli
 type run struct {
 	lease
 	cfg   *Config
+	link  *target.Link   // for what this node reads
 	state *record.Record // when the run began
 	to    archive.Archive
 
 	newest   archive.PointID // in the folder, or "0"
-	previous *archive.Point  // to send changes to, or nil
-	resend   []string
+	previous *archive.Point  // that point, or nil if it is unreadable
+	mending  bool            // the target has damage, so a pass relies on no earlier one
 	taken    client.OffsitePoint
 }
 
@@ -104,7 +106,7 @@ func (r *run) findPrevious(ctx context.Context) (err error) {
 	}
 	ids, err := r.to.PointIDs(ctx)
 	r.newest = slices.Max(append(ids, "0"))
-	r.resend = slices.Clone(r.state.Resend)
+	r.mending = r.state.Damage.Reports > 0
 	if err != nil || len(ids) == 0 {
 		return err
 	}
@@ -114,9 +116,6 @@ func (r *run) findPrevious(ctx context.Context) (err error) {
 			Hint: "set the clocks, or delete " + r.to.Store.Where(r.to.PointName(r.newest)),
 		}
 	}
-	if len(r.resend) > 0 {
-		return nil
-	}
 	r.previous, err = r.to.Point(ctx, r.newest)
 	if archive.DamageOf(err) != nil || store.Is(err, store.KindUnknownFormat) {
 		return nil
@@ -124,8 +123,33 @@ func (r *run) findPrevious(ctx context.Context) (err error) {
 	return err
 }
 
+// examine checks a point within the bandwidth limit, and marks its damage.
+func (r *run) examine(ctx context.Context, point archive.Point, depth verify.Depth) (*verify.Result, error) {
+	point.Store = r.link.To(point.Store)
+	return verify.Check(ctx, &point, verify.Options{Depth: depth, Machines: r.cfg.Machines, Meter: r.meter, Mark: true})
+}
+
+// markAll reads the whole previous point if it has damage without marks, which a new one would inherit.
+func (r *run) markAll(ctx context.Context) error {
+	if !r.state.Damage.Unmarked || r.previous == nil {
+		return nil
+	}
+	r.previous.ConfirmDamage(true)
+	found, err := r.examine(ctx, *r.previous, verify.All)
+	if err != nil {
+		return err
+	}
+	if found.Unmarked {
+		return store.Errorf(store.KindUnavailable, "replace damaged off-site objects", "the target refuses writes; check its free space and permissions")
+	}
+	return r.change(ctx, func(state *record.Record) { state.Damage.Unmarked = false })
+}
+
 // take makes passes until one yields a point.
 func (r *run) take(ctx context.Context) error {
+	if err := r.markAll(ctx); err != nil {
+		return err
+	}
 	var sent int64
 	for pass := 1; ; pass++ {
 		point := &archive.Point{Archive: r.to, OffsitePoint: &pb.OffsitePoint{TakenMs: r.now().UnixMilli(), SentBytes: sent}}
@@ -155,11 +179,15 @@ func (r *run) check(ctx context.Context, point *archive.Point) error {
 		blobs += t.Blobs
 		point.BlobBytes += t.BlobBytes
 	}
+	latest, err := r.site.state()
+	if err != nil {
+		return err
+	}
 	depth := verify.Listing
-	if blobs > maxCheckedBlobs {
+	if blobs > maxCheckedBlobs && latest.Damage.Reports == 0 {
 		depth = verify.Pages
 	}
-	found, err := verify.Check(ctx, point, depth, r.meter)
+	found, err := r.examine(ctx, *point, depth)
 	if err != nil {
 		return err
 	}
@@ -168,8 +196,7 @@ func (r *run) check(ctx context.Context, point *archive.Point) error {
 		return nil
 	}
 	names := slices.Sorted(maps.Keys(found.Damaged))
-	r.previous = nil
-	r.resend = append(r.resend, names...)
+	r.mending = true
 	r.cfg.Logger.Warn("the off-site target has lost objects; older points may be damaged", "count", found.Faults, "first", names[0])
 	return upload.Again(fmt.Sprintf("%v at the target; check that it keeps what it is given, and that all nodes reach the same one", found.Damaged[names[0]]))
 }
@@ -190,12 +217,14 @@ func (r *run) commit(ctx context.Context, point *archive.Point) error {
 	return r.change(ctx, func(state *record.Record) {
 		state.Taken = r.taken.Taken
 		state.Points = append(state.Points, r.taken.ID)
+		state.Excluded = len(r.taken.Excluded)
+		if state.Damage.Reports == r.state.Damage.Reports {
+			state.Damage = record.Damage{}
+		}
 		if !r.taken.Complete {
 			state.Error = fmt.Sprintf("the cluster could not read some data; see `cairn offsite show %s`", point.ID)
 			return
 		}
-		// Only now: a damaged object may be one of the gaps.
-		state.Resend = slices.DeleteFunc(state.Resend, func(name string) bool { return slices.Contains(r.resend, name) })
 		state.Error = ""
 		state.Newest = new(r.taken)
 		state.Newest.Excluded = nil // there may be too many

@@ -45,11 +45,12 @@ type Service struct {
 	cfg   Config
 	jobs  *schedule.Scheduler // nil without a target
 	local *semaphore.Weighted // held by the run of this process
+	link  *target.Link        // of its checks and sweeps
 }
 
 // Start starts the jobs, if the settings have a target. Close the service.
 func Start(cfg Config) *Service {
-	s := &Service{cfg: cfg, local: semaphore.NewWeighted(1)}
+	s := &Service{cfg: cfg, local: semaphore.NewWeighted(1), link: target.NewLink(cfg.Settings.BytesPerSecond())}
 	if cfg.Settings.Target != "" {
 		s.jobs = schedule.Start(cfg.Store, cfg.Now, cfg.Logger)
 		s.jobs.Add(s.backupJob(), s.verifyJob())
@@ -69,6 +70,7 @@ type site struct {
 	node     *node.Node
 	location target.Location
 	folder   string
+	keys     record.Keys
 }
 
 func (s *Service) site() (site, error) {
@@ -85,14 +87,18 @@ func (s *Service) site() (site, error) {
 	}
 	n := nodes[0]
 	location := target.Location{URL: strings.TrimSuffix(s.cfg.Settings.Target, "/"), Endpoint: strings.TrimSuffix(s.cfg.Settings.Endpoint, "/")}
-	return site{n, location, archive.FolderOf(n.Root().View().Cluster(), n.ClusterKey())}, nil
+	keys, err := node.OffsiteKeys(n)
+	return site{n, location, archive.FolderOf(n.Root().View().Cluster(), keys), keys}, err
 }
 
 func (at site) cluster() *pb.ClusterRow { return at.node.Root().View().Cluster() }
 
 func (at site) open(ctx context.Context) (archive.Archive, error) {
 	to, err := target.Open(ctx, at.location)
-	return archive.New(to, at.folder, at.node.ClusterKey()), err
+	if err != nil {
+		return archive.Archive{}, err
+	}
+	return archive.New(to, at.folder, at.keys)
 }
 
 // adopt empties a record that is about another target or folder.
@@ -140,7 +146,7 @@ func (s *Service) Find(ctx context.Context, which client.OffsiteSelection) (*arc
 	if err != nil {
 		return nil, err
 	}
-	order := restore.Order{Kit: s.kit(at), OffsiteSelection: which}
+	order := restore.Order{Kit: s.kit(ctx, at), OffsiteSelection: which}
 	return order.Find(ctx)
 }
 
@@ -154,11 +160,28 @@ func (s *Service) Kit(ctx context.Context) (client.OffsiteKit, error) {
 		r.KitShown = true
 		return nil
 	})
-	return s.kit(at), err
+	return s.kit(ctx, at), err
 }
 
-func (s *Service) kit(at site) client.OffsiteKit {
+// UnsavedKit returns the recovery kit if there is a target and nobody has asked for it, or else nil.
+func (s *Service) UnsavedKit(ctx context.Context) *client.OffsiteKit {
+	at, err := s.site()
+	if err != nil {
+		return nil
+	}
+	if state, err := at.state(); err != nil || state.KitShown {
+		return nil
+	}
+	return new(s.kit(ctx, at))
+}
+
+func (s *Service) kit(ctx context.Context, at site) client.OffsiteKit {
+	var backupKeys []string
+	for _, key := range at.keys.Backup {
+		backupKeys = append(backupKeys, hex.EncodeToString(key[:]))
+	}
 	return client.OffsiteKit{
+		TargetRegion: target.RegionOf(ctx, at.location), BackupKeys: backupKeys,
 		Target: at.location.URL, Endpoint: at.location.Endpoint, Region: s.cfg.Region, RootKeys: s.cfg.RootKeys(),
 		Key: fmt.Sprintf("%x", at.node.ClusterKey()), Cluster: hex.EncodeToString(at.cluster().ClusterId),
 		Restore: "cairn offsite restore cluster --kit THIS_FILE --config /etc/cairn/node.yaml",

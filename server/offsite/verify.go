@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"path"
-	"slices"
 	"time"
 
 	"github.com/cairn-storage/cairn/client"
@@ -36,49 +35,54 @@ func (s *Service) Verify(ctx context.Context, x client.OffsiteVerifyRequest, met
 	if err != nil {
 		return nil, err
 	}
-	report, damaged, err := verify.Report(ctx, point, x.All, s.cfg.Machines, meter)
+	own := point.Folder == at.folder && x.AsOf.IsZero()
+	point.Store = s.link.To(point.Store)
+	report, found, err := Report(ctx, point, verify.Options{Depth: verify.Reading(x.All), Machines: s.cfg.Machines, Meter: meter, Mark: own})
 	if err != nil {
 		return nil, err
 	}
 	report.At = began.UTC()
 	older := before.Newest != nil && report.Point < before.Newest.ID
-	if point.Folder != at.folder || !x.AsOf.IsZero() || older && report.Faults == 0 {
+	if !own || older && report.Faults == 0 {
 		return report, nil
 	}
 	_, err = at.update(ctx, func(r *record.Record) error {
 		r.VerifyError = ""
-		if report.Faults == 0 && !x.All && len(r.Resend) > 0 && r.Verified != nil { // a sample disproves nothing
+		if report.Faults == 0 && !x.All && r.Damage.Reports > 0 && r.Verified != nil { // a sample disproves nothing
 			r.Verified.At = report.At
 			return nil
 		}
 		r.Verified = new(*report)
 		r.Verified.Damaged = first(report.Damaged, maxRecorded)
 		r.Verified.Affected = nil // more people may read the status than the names of objects
-		resend(r, damaged)
+		if report.Faults > 0 {
+			r.Damage.Report(found.Unmarked)
+		}
 		return nil
 	})
 	return report, err
 }
 
 // NoteDamage records the damaged objects that a restore has met, as a verification would.
-func (s *Service) NoteDamage(ctx context.Context, point *archive.Point, damaged []string) error {
+func (s *Service) NoteDamage(ctx context.Context, point *archive.Point, damaged []*archive.Damage) error {
 	at, err := s.site()
 	if err != nil || len(damaged) == 0 || point.Folder != at.folder {
 		return err
 	}
+	var names []string
+	unmarked := len(damaged) >= verify.MaxNamed
+	for _, d := range damaged {
+		names = append(names, d.Error())
+		unmarked = unmarked || point.Mark(ctx, d) != nil
+	}
 	_, err = at.update(ctx, func(r *record.Record) error {
 		if n := int64(len(damaged)); r.Verified == nil || r.Verified.Faults < n {
-			r.Verified = &client.OffsiteVerification{Point: string(point.ID), At: s.cfg.Now().UTC(), Objects: n, Faults: n, Damaged: first(damaged, maxRecorded)}
+			r.Verified = &client.OffsiteVerification{Point: string(point.ID), At: s.cfg.Now().UTC(), Objects: n, Faults: n, Damaged: first(names, maxRecorded)}
 		}
-		resend(r, damaged)
+		r.Damage.Report(unmarked)
 		return nil
 	})
 	return err
-}
-
-// resend asks the next run to replace objects.
-func resend(r *record.Record, names []string) {
-	r.Resend = first(slices.Compact(slices.Sorted(slices.Values(append(r.Resend, names...)))), verify.MaxNamed)
 }
 
 // noteLostManifest records that a point could not be opened, if the status names it as the newest.

@@ -176,6 +176,7 @@ func serveDev(ctx context.Context, g *global, o devOptions, log *slog.Logger) (e
 	if err := run.print(g); err != nil {
 		return err
 	}
+	printKit(g.err, s.UnsavedKit(ctx))
 	<-ctx.Done()
 	if !g.json {
 		fmt.Fprintln(g.err, "\nstopping …")

@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"os"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -14,6 +17,8 @@ import (
 	"github.com/cairn-storage/cairn/node/offsite/record"
 	"github.com/cairn-storage/cairn/node/offsite/verify"
 	"github.com/cairn-storage/cairn/server"
+	"github.com/cairn-storage/cairn/server/offsite"
+	"github.com/cairn-storage/cairn/server/offsite/single"
 )
 
 func newOffsiteCommand(g *global) *cobra.Command {
@@ -69,21 +74,39 @@ and access keys together. Save it again when the target changes, and after a res
 				return err
 			}
 			fmt.Fprintln(g.err, "keep this secret outside the cluster, with access to the target and the nodes' configuration"+itemLines("and the root key", kit.RootKeys))
+			keepPrivate(g.out)
 			return writeJSON(g.out, kit)
 		}),
 	}
 }
 
+// keepPrivate takes other users' permissions from a file that the output is redirected to.
+func keepPrivate(w io.Writer) {
+	f, ok := w.(*os.File)
+	if !ok {
+		return
+	}
+	if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
+		_ = f.Chmod(0o600) // a memory stick may have no modes
+	}
+}
+
 func newOffsiteForgetCommand(g *global) *cobra.Command {
-	return &cobra.Command{
-		Use: "forget", Short: "Accept that points have vanished from the target",
+	var excluded bool
+	c := &cobra.Command{
+		Use: "forget", Short: "Accept that points have vanished, or that resources are left out",
 		Long: `When points disappear that have not expired, the cluster warns and frees no space at
 the target, so that you can bring them back. This command ends both.`,
-		Example: "  cairn offsite forget", Args: cobra.NoArgs,
+		Example: "  cairn offsite forget\n  cairn offsite forget --excluded", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
+			if excluded {
+				return g.act("the excluded resources stay without a backup", func(api *cluster) error { return api.ForgetOffsiteExclusions(c.Context()) })
+			}
 			return g.act("the vanished points are forgotten", func(api *cluster) error { return api.ForgetOffsitePoints(c.Context()) })
 		},
 	}
+	c.Flags().BoolVar(&excluded, "excluded", false, "instead, end the warning about resources that a tag has taken out of the backup")
+	return c
 }
 
 func newOffsiteListCommand(g *global) *cobra.Command {
@@ -97,6 +120,9 @@ most of their SIZE; SENT is what each one added. With --kit no cluster is needed
 			points, err := f.listPoints(c.Context(), g)
 			if err != nil {
 				return err
+			}
+			if i := slices.IndexFunc(points, func(p client.OffsitePoint) bool { return p.Bytes == 0 && len(p.Gaps) > 0 }); i >= 0 {
+				fmt.Fprintf(g.err, "point %s is unreadable: %s\n", points[i].ID, plain(points[i].Gaps[0]))
 			}
 			return g.table(points, func(w *tabwriter.Writer) {
 				fmt.Fprintln(w, "POINT\tAGE\tSTATE\tSIZE\tSENT\tEXCLUDED\tCLUSTER")
@@ -137,18 +163,38 @@ func (f *pointFlags) listPoints(ctx context.Context, g *global) ([]client.Offsit
 }
 
 func newOffsiteShowCommand(g *global) *cobra.Command {
-	return &cobra.Command{
+	var f pointFlags
+	c := &cobra.Command{
 		Use: "show POINT", Short: "List the buckets, volumes and filesystems of a point",
 		Example: "  cairn offsite show 20270105-090000-000", Args: cobra.ExactArgs(1),
-		RunE: g.connected(func(c *cobra.Command, api *cluster, args []string) error {
-			p, err := api.OffsiteContents(c.Context(), args[0])
+		RunE: func(c *cobra.Command, args []string) error {
+			f.Point = args[0]
+			p, err := f.contents(c.Context(), g)
 			if err != nil {
 				return err
 			}
 			has := itemLines("bucket", p.Buckets) + itemLines("volume", p.Volumes) + itemLines("filesystem", p.Filesystems)
 			return g.result(p, describePoint(&p.OffsitePoint)+has)
-		}),
+		},
 	}
+	f.addKit(c)
+	f.addAsOf(c)
+	return c
+}
+
+func (f *pointFlags) contents(ctx context.Context, g *global) (*client.OffsiteContents, error) {
+	if f.direct() || !f.AsOf.IsZero() {
+		_, point, err := f.find(ctx)
+		if err != nil {
+			return nil, err
+		}
+		return single.Contents(ctx, point, server.StateMachines())
+	}
+	api, err := g.client()
+	if err != nil {
+		return nil, err
+	}
+	return api.OffsiteContents(ctx, f.Point)
 }
 
 func newOffsiteVerifyCommand(g *global) *cobra.Command {
@@ -190,7 +236,7 @@ func (f *pointFlags) verifyPoint(ctx context.Context, g *global, all bool) (*cli
 		if err != nil {
 			return nil, err
 		}
-		report, _, err := verify.Report(ctx, point, all, server.StateMachines(), meter)
+		report, _, err := offsite.Report(ctx, point, verify.Options{Depth: verify.Reading(all), Machines: server.StateMachines(), Meter: meter})
 		return report, err
 	}
 	api, err := g.client()

@@ -61,6 +61,9 @@ func (f *pointFlags) order() (*restore.Order, error) {
 	if err != nil {
 		return nil, usagef(want+": %w", err)
 	}
+	if f.target != "" || f.endpoint != "" {
+		order.Kit.TargetRegion = ""
+	}
 	order.Kit.Endpoint = cmp.Or(f.endpoint, order.Kit.Endpoint)
 	order.Kit.Target = cmp.Or(f.target, order.Kit.Target)
 	if f.target != "" && !strings.Contains(f.target, "://") {

@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -86,9 +87,26 @@ func renderOffsite(b *textBuffer, s *client.Status) {
 	if v := o.Verified; v != nil {
 		fmt.Fprintf(b, "         verified %s ago: %d of %d objects missing or damaged\n", since(s.At, &v.At), v.Faults, v.Objects)
 	}
+	if o.Excluded > 0 {
+		fmt.Fprintf(b, "         resources left out by their tag: %d\n", o.Excluded)
+	}
 	if o.Running != nil {
 		fmt.Fprintf(b, "         %s\n", offsiteProgress(*o.Running))
 	}
+}
+
+// printKit shows a recovery kit, unless it is nil. Only a terminal gets the keys: a log has too many readers.
+func printKit(w io.Writer, kit *client.OffsiteKit) {
+	if kit == nil {
+		return
+	}
+	if !isTerminal(w) {
+		kit.Key = "not shown in a log"
+		kit.BackupKeys = nil
+	}
+	text, _ := json.MarshalIndent(kit, "  ", "  ") // it has only strings
+	fmt.Fprintf(w, "\nThe off-site backup cannot be restored without this recovery kit:\n\n  %s\n\n"+
+		"Save it with `cairn offsite kit > kit.json`, and keep that secret file outside the cluster.\n", text)
 }
 
 // watchRestore prints the progress and the result of a restore into dir.
@@ -108,6 +126,7 @@ func watchRestore(g *global, dir string) offsite.Watch {
 				fmt.Fprintf(g.err, "restored point %s completely\n", r.Point)
 			}
 			fmt.Fprintln(g.err, "nothing expires, replicates or is backed up until you run `cairn restore accept`")
+			fmt.Fprintln(g.err, "the old kit does not open this cluster's backups: then save the new one of `cairn offsite kit`")
 		}
 	}
 }

@@ -31,9 +31,9 @@ func newOffsiteRestoreCommand(g *global) *cobra.Command {
 		newRestoreClusterCommand(g), newRestoreDevCommand(g),
 		restoreOne(g, "bucket", "/", &cobra.Command{
 			Use: "bucket BUCKET[/PREFIX] NEW", Short: "Copy a bucket or a prefix from a point into a new bucket",
-			Long: `Copy all versions with their IDs, times, metadata and tags. The new bucket has no
-policy, lifecycle rules or Object Lock. Repeating an interrupted command with the same
-point continues it.`,
+			Long: `Copy all versions with their IDs, times, metadata and tags. The new bucket has the
+original's tags and Deny statements, but no grants, lifecycle rules or Object Lock.
+Repeating an interrupted command with the same point continues it.`,
 			Example: "  cairn offsite restore bucket photos/2026/ photos-tuesday --point 20270105-090000-000",
 		}),
 		restoreOne(g, "volume", "@", &cobra.Command{
@@ -63,7 +63,7 @@ func restoreOne(g *global, kind, separator string, c *cobra.Command) *cobra.Comm
 		if err != nil {
 			return err
 		}
-		err = g.resultf(r, "restored %s of point %s into %s %s%s", size(uint64(r.Bytes)), r.Point, kind, x.NewName, itemLines("lost", r.Damaged))
+		err = g.resultf(r, "restored %s of point %s into %s %s%s", size(uint64(r.Bytes)), r.Point, kind, x.NewName, itemLines("note", r.Notes)+itemLines("lost", r.Damaged))
 		if r.Faults > 0 {
 			return fmt.Errorf("%d item(s) could not be restored; another point may have them", r.Faults)
 		}

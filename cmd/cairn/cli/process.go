@@ -176,6 +176,7 @@ func (p *process) startServices(ctx context.Context) error {
 		return err
 	}
 	p.onStop(s.Close)
+	printKit(p.g.err, s.UnsavedKit(ctx))
 	p.running.Go(func() { p.reload(ctx, s) })
 	return nil
 }

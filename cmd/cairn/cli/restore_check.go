@@ -75,5 +75,5 @@ const (
 	unreadableAdvice = "keep these items: what is currently unreadable may be intact. Bring back the nodes, disks and root keys " +
 		"that `cairn status` names, and run the check again"
 	missingAdvice = "a disk that was removed (`cairn disk reopen`) or a newer backup may still have the missing data; " +
-		"if there is none, delete or overwrite these items. See docs/operate/backup.md"
+		"if no off-site point has it either, delete or overwrite these items. See docs/operate/backup.md"
 )

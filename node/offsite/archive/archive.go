@@ -8,6 +8,7 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/offsite"
 	"github.com/cairn-storage/cairn/internal/xgcm"
+	"github.com/cairn-storage/cairn/node/offsite/record"
 	"github.com/cairn-storage/cairn/node/offsite/target"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -18,6 +19,7 @@ type Archive struct {
 	Store  target.Store
 	Folder string
 
+	keys    record.Keys
 	pageKey *offsite.Key // also of manifests
 	blobKey *xgcm.Key
 
@@ -27,33 +29,32 @@ type Archive struct {
 }
 
 // New returns an archive. Only writing needs a folder.
-func New(s target.Store, folder string, clusterKey [32]byte) Archive {
-	return Archive{
-		Store: s, Folder: folder,
-		pageKey: offsite.NewKey(append([]byte("cairn off-site pages\n"), clusterKey[:]...)),
-		blobKey: xgcm.New(sha256.Sum256(append([]byte("cairn off-site blobs\n"), clusterKey[:]...))),
+func New(s target.Store, folder string, keys record.Keys) (Archive, error) {
+	key, err := keyOf(folder, keys)
+	if err != nil {
+		return Archive{}, err
 	}
+	return Archive{
+		Store: s, Folder: folder, keys: keys, pageKey: pageKeyOf(key),
+		blobKey: xgcm.New(sha256.Sum256(append([]byte("cairn off-site blobs\n"), key[:]...))),
+	}, nil
 }
-
-// FolderOf returns the folder of a cluster. Its name begins with the ID of the key, so that clusters
-// can share a target.
-func FolderOf(cluster *pb.ClusterRow, clusterKey [32]byte) string {
-	return fmt.Sprintf("%s-%x-%d", New(nil, "", clusterKey).pageKey.ID(), cluster.ClusterId[:folderIDBytes], cluster.Era)
-}
-
-const folderIDBytes = 4
 
 // Damage is the cause of a [store.KindCorrupt] error about one object.
 type Damage struct {
-	Name    string
-	Missing bool
-	Cause   error           // with which the target has failed to return it, or nil
-	Page    *pb.OffsitePage // if it is one
+	Name     string
+	Missing  bool
+	Unlisted bool            // a row needs the blob, but no list protects it from a sweep
+	Cause    error           // with which the target has failed to return it, or nil
+	Page     *pb.OffsitePage // if it is one
 }
 
 func (d *Damage) Error() string {
 	if d.Cause != nil {
 		return fmt.Sprintf("%s is unreadable: %.200v", d.Name, d.Cause)
+	}
+	if d.Unlisted {
+		return d.Name + " is needed, but the point does not list it"
 	}
 	if d.Missing {
 		return d.Name + " is missing"

@@ -15,13 +15,17 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/meta"
+	"github.com/cairn-storage/cairn/node/offsite/record"
 	"github.com/cairn-storage/cairn/node/offsite/target"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
 
 func newArchive(t *testing.T) Archive {
-	return New(target.Dir(t.TempDir()), FolderOf(&pb.ClusterRow{ClusterId: make([]byte, 16)}, [32]byte{1}), [32]byte{1})
+	keys := record.Keys{Cluster: [32]byte{1}}
+	a, err := New(target.Dir(t.TempDir()), FolderOf(&pb.ClusterRow{ClusterId: make([]byte, 16)}, keys), keys)
+	require.NoError(t, err)
+	return a
 }
 
 func scanOf(rows map[string]string) func(meta.RowFunc) error {

@@ -4,6 +4,7 @@
 //	points/FOLDER/ID          the manifest of a point
 //	FOLDER/pages/SERIES-MAC   a page of rows, a list of blobs, or the index of a table
 //	FOLDER/blobs/XX/BLOB      a blob or a pack, with its owner
+//	FOLDER/damaged/…          an empty mark for a page or a blob that must be replaced
 //
 // A folder belongs to one cluster in one restore generation. A table is sorted rows with the list of
 // their blobs. A point has a chain of tables for each Raft group, in which later rows replace earlier ones.

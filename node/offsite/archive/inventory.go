@@ -17,6 +17,8 @@ import (
 type Inventory struct {
 	// Pages has the size of each page, by its name without the prefix.
 	Pages map[string]int64
+	// HasRefs has the pages whose rows may refer to blobs.
+	HasRefs map[string]bool
 	// Listed counts the entries in the lists of blobs. A blob may have several.
 	Listed int64
 
@@ -25,7 +27,9 @@ type Inventory struct {
 }
 
 // NewInventory returns an empty inventory.
-func (a Archive) NewInventory() *Inventory { return &Inventory{Pages: map[string]int64{}, archive: a} }
+func (a Archive) NewInventory() *Inventory {
+	return &Inventory{Pages: map[string]int64{}, HasRefs: map[string]bool{}, archive: a}
+}
 
 // Add reads the index of a table, unless the inventory has it.
 func (v *Inventory) Add(ctx context.Context, t *pb.OffsiteTable) error {
@@ -40,6 +44,9 @@ func (v *Inventory) Add(ctx context.Context, t *pb.OffsiteTable) error {
 		for _, name := range namesOf(page) {
 			v.Pages[name] = page.Size
 		}
+	}
+	for _, page := range index.Rows {
+		v.HasRefs[page.Name] = page.Spare == "" // else it is of the root group
 	}
 	v.lists = append(v.lists, index.Blobs...)
 	v.Listed += t.Blobs

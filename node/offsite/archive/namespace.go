@@ -20,6 +20,9 @@ type Contents struct {
 	broken map[uint32]error // the groups with a damaged index
 }
 
+// Namer names some data for people, with its resource. what is from a [store.Referrer]. It may be called concurrently.
+type Namer func(ctx context.Context, ns store.NS, what string) string
+
 // Open reads the root group's rows and all indexes.
 func (p *Point) Open(ctx context.Context) (*Contents, error) {
 	view, err := p.View(ctx)

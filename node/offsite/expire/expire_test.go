@@ -55,7 +55,9 @@ func (s forgetful) List(ctx context.Context, prefix string, visit func(string, i
 }
 
 func TestSweepSparesWhatAPointNeeds(t *testing.T) {
-	ctx, a := t.Context(), archive.New(target.Dir(t.TempDir()), "folder", [32]byte{})
+	ctx := t.Context()
+	a, err := archive.New(target.Dir(t.TempDir()), "folder", record.Keys{})
+	require.NoError(t, err)
 	series := "0"
 	// run stores a blob and its table, and returns their objects.
 	run := func(at time.Duration, completes bool) (blob, page string) {

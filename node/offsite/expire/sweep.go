@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -96,13 +97,28 @@ func Sweep(ctx context.Context, a archive.Archive, kept []archive.PointID, meter
 			return 0, fmt.Errorf("no space is freed until point %s is readable, has expired, or %s is deleted: %w", id, a.Store.Where(a.PointName(id)), err)
 		}
 	}
-	deletes, ctx := errgroup.WithContext(ctx)
+	deletes, within := errgroup.WithContext(ctx)
 	deletes.SetLimit(deletesAtOnce)
-	missing, err := eachGarbage(ctx, a, inventory, kept[len(kept)-1], func(name string, size int64) {
+	missing, err := eachGarbage(within, a, inventory, kept[len(kept)-1], func(name string, size int64) {
 		meter.Add(1, size)
-		deletes.Go(func() error { return a.Store.Delete(ctx, name) })
+		deletes.Go(func() error { return a.Store.Delete(within, name) })
 	})
-	return missing, cmp.Or(deletes.Wait(), err)
+	if err := cmp.Or(deletes.Wait(), err); err != nil {
+		return 0, err
+	}
+	return missing, dropMarks(ctx, a)
+}
+
+// dropMarks deletes the marks of objects that no longer exist.
+func dropMarks(ctx context.Context, a archive.Archive) error {
+	marks := a.Marks().Folder
+	return a.Store.List(ctx, marks+"/", func(mark string, _ int64) error {
+		_, err := a.Store.Size(ctx, a.Folder+strings.TrimPrefix(mark, marks))
+		if store.Is(err, store.KindNotFound) {
+			return a.Store.Delete(ctx, mark)
+		}
+		return err
+	})
 }
 
 func add(ctx context.Context, a archive.Archive, inventory *archive.Inventory, id archive.PointID) error {

@@ -1,10 +1,13 @@
 // Package record is what a cluster remembers of its off-site backup: one entry of the name registry,
-// with the status and the lease of the node that works on the target. No restore needs it.
+// with the status and the lease of the node that works on the target. A restored cluster has a
+// second entry with its [Keys]. No off-site restore needs either.
 package record
 
 import (
 	"context"
 	"encoding/json"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/cairn-storage/cairn/client"
@@ -30,10 +33,24 @@ type Record struct {
 	// Failed is when the last run failed.
 	Failed time.Time `json:"failed,omitzero"`
 	// Garbage says that points have expired since the last sweep.
-	Garbage bool `json:"garbage,omitempty"`
-	// Resend has the damaged objects that the next run replaces.
-	Resend []string `json:"resend,omitempty"`
-	Lease  Lease    `json:"lease,omitzero"`
+	Garbage bool   `json:"garbage,omitempty"`
+	Damage  Damage `json:"damage,omitzero"`
+	// Unaccepted has the namespaces of [client.OffsiteStatus.Dropped], with their descriptions.
+	Unaccepted map[uint64]string `json:"unaccepted,omitempty"`
+	Lease      Lease             `json:"lease,omitzero"`
+}
+
+// Damage asks the next run to write new bases, which replace the missing and the marked objects.
+type Damage struct {
+	Reports int `json:"reports"` // since the last such run
+	// Unmarked has the run read the newest point first, to mark all its damage.
+	Unmarked bool `json:"unmarked,omitempty"`
+}
+
+// Report adds a finding.
+func (d *Damage) Report(unmarked bool) {
+	d.Reports++
+	d.Unmarked = d.Unmarked || unmarked
 }
 
 // Lease gives one task at a time the right to change the target.
@@ -91,6 +108,7 @@ func Update(ctx context.Context, names store.Names, change func(*Record) error) 
 // Status returns the record as the cluster's status shows it.
 func (r *Record) Status(now time.Time) client.OffsiteStatus {
 	s := r.OffsiteStatus
+	s.Dropped = slices.Sorted(maps.Values(r.Unaccepted))
 	if now.After(r.Lease.Until) {
 		s.Running = nil
 	}

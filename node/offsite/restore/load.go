@@ -25,18 +25,19 @@ const (
 
 // Cluster is how a node that is ready reaches a cluster that is importing.
 type Cluster struct {
-	Root     *root.Client
-	Rows     *meta.Client
-	Blobs    *blob.Client
-	Machines []store.Machine
-	Dir      string // of the node
+	Root       *root.Client
+	Rows       *meta.Client
+	Blobs      *blob.Client
+	Machines   []store.Machine
+	Dir        string // of the node
+	SigningKey []byte // in its identity
 }
 
 // Report records data that cannot be restored, durably. It is called concurrently.
 type Report func(what string) error
 
 // Load brings everything of a point into the cluster that is not damaged.
-func (c Cluster) Load(ctx context.Context, from *archive.Contents, meter *record.Meter, report Report) error {
+func (c Cluster) Load(ctx context.Context, from *archive.Contents, name archive.Namer, meter *record.Meter, report Report) error {
 	var rows int64
 	for _, g := range from.Groups[1:] { // the first is the root group
 		for _, t := range g.Tables {
@@ -57,7 +58,7 @@ func (c Cluster) Load(ctx context.Context, from *archive.Contents, meter *record
 	loads.SetLimit(namespacesAtOnce)
 	var abandoned sync.Map
 	for ns, ranges := range directory {
-		l := &namespaceLoader{Cluster: c, from: from, ns: ns, blobs: blobs, meter: meter, report: report}
+		l := &namespaceLoader{Cluster: c, from: from, ns: ns, name: name, blobs: blobs, meter: meter, report: report}
 		loads.Go(func() error {
 			err := l.load(within, ranges)
 			damage := archive.DamageOf(err)
@@ -65,7 +66,7 @@ func (c Cluster) Load(ctx context.Context, from *archive.Contents, meter *record
 				return err
 			}
 			abandoned.Store(ns, true)
-			return l.lost("all of it", damage)
+			return l.lost(within, "all of it", damage)
 		})
 	}
 	if err := loads.Wait(); err != nil {

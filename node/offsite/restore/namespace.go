@@ -19,6 +19,7 @@ type namespaceLoader struct {
 	Cluster
 	from   *archive.Contents
 	ns     store.NS
+	name   archive.Namer
 	blobs  *blobLoader
 	meter  *record.Meter
 	report Report
@@ -55,7 +56,7 @@ func (l *namespaceLoader) copy(ctx context.Context, rows *meta.Import) error {
 	err := l.from.Scan(ctx, l.ns, visit, func(damage *archive.Damage) bool {
 		first, last, ok := damage.ObjectKeys()
 		if ok {
-			work.Go(func() error { return l.lost(fmt.Sprintf("keys %q to %q", first, last), damage) })
+			work.Go(func() error { return l.lost(ctx, fmt.Sprintf("keys %q to %q", first, last), damage) })
 		}
 		return ok
 	})
@@ -65,11 +66,11 @@ func (l *namespaceLoader) copy(ctx context.Context, rows *meta.Import) error {
 func (l *namespaceLoader) loadBlob(ctx context.Context, what string, ref store.Ref) error {
 	err := l.blobs.load(ctx, archive.Whole(ref))
 	if damage := archive.DamageOf(err); damage != nil {
-		return l.lost(what, damage)
+		return l.lost(ctx, what, damage)
 	}
 	return err
 }
 
-func (l *namespaceLoader) lost(what string, damage *archive.Damage) error {
-	return l.report(fmt.Sprintf("%s: %s: %v", l.from.Map.Describe(l.ns), what, damage))
+func (l *namespaceLoader) lost(ctx context.Context, what string, damage *archive.Damage) error {
+	return l.report(fmt.Sprintf("%s: %v", l.name(ctx, l.ns, what), damage))
 }

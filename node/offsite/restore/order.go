@@ -14,6 +14,7 @@ import (
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/internal/durable"
 	"github.com/cairn-storage/cairn/node/offsite/archive"
+	"github.com/cairn-storage/cairn/node/offsite/record"
 	"github.com/cairn-storage/cairn/node/offsite/target"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -30,25 +31,32 @@ type Order struct {
 	SkipUnreadable bool `json:"skip_unreadable,omitempty"`
 }
 
-// ClusterKey returns the key in the kit.
-func (o *Order) ClusterKey() ([32]byte, error) {
-	key, err := hex.DecodeString(o.Kit.Key)
-	if err != nil || len(key) != 32 {
-		return [32]byte{}, &store.Error{
-			Op: "read the recovery kit", Kind: store.KindInvalid, Err: errors.New("cluster_key is not 64 hex digits"), Hint: "use the output of `cairn offsite kit`",
+// Keys returns those in the kit.
+func (o *Order) Keys() (record.Keys, error) {
+	var all [][32]byte
+	for _, text := range append([]string{o.Kit.Key}, o.Kit.BackupKeys...) {
+		key, err := hex.DecodeString(text)
+		if err != nil || len(key) != 32 {
+			return record.Keys{}, &store.Error{
+				Op: "read the recovery kit", Kind: store.KindInvalid, Err: errors.New("a key is not 64 hex digits"), Hint: "use the output of `cairn offsite kit`",
+			}
 		}
+		all = append(all, [32]byte(key))
 	}
-	return [32]byte(key), nil
+	return record.Keys{Cluster: all[0], Backup: all[1:]}, nil
 }
 
 // Archive opens the kit's target.
 func (o *Order) Archive(ctx context.Context) (archive.Archive, error) {
-	key, err := o.ClusterKey()
+	keys, err := o.Keys()
 	if err != nil {
 		return archive.Archive{}, err
 	}
-	s, err := target.Open(ctx, target.Location{URL: o.Kit.Target, Endpoint: o.Kit.Endpoint, AsOf: o.AsOf})
-	return archive.New(s, "", key), err
+	s, err := target.Open(ctx, target.Location{URL: o.Kit.Target, Endpoint: o.Kit.Endpoint, Region: o.Kit.TargetRegion, AsOf: o.AsOf})
+	if err != nil {
+		return archive.Archive{}, err
+	}
+	return archive.New(s, "", keys)
 }
 
 // Find returns the point that the order selects.

@@ -9,6 +9,7 @@ import (
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
+	"github.com/cairn-storage/cairn/internal/awsconfig"
 	"github.com/cairn-storage/cairn/internal/offsite"
 	"github.com/cairn-storage/cairn/internal/outbound"
 )
@@ -26,6 +27,9 @@ func openBucket(ctx context.Context, at Location) (Store, error) {
 	if err != nil {
 		return nil, err
 	}
+	if at.Region != "" {
+		api = s3.New(api.Options(), func(o *s3.Options) { o.Region = at.Region })
+	}
 	name, prefix, _ := strings.Cut(strings.TrimPrefix(at.URL, "s3://"), "/")
 	prefix = strings.TrimPrefix(strings.Trim(prefix, "/")+"/", "/")
 	b := &bucket{client: api, objects: offsite.NewBucket(api, name), name: name, prefix: prefix}
@@ -33,6 +37,15 @@ func openBucket(ctx context.Context, at Location) (Store, error) {
 		return b, nil
 	}
 	return &pastBucket{b, at.AsOf}, nil
+}
+
+// RegionOf returns the region in which this process looks for a target, if it has one.
+func RegionOf(ctx context.Context, at Location) string {
+	if !strings.HasPrefix(at.URL, "s3://") {
+		return ""
+	}
+	cfg, _ := awsconfig.Load(ctx) // Open reports the error
+	return cfg.Region
 }
 
 func (b *bucket) Where(name string) string { return b.objects.Where(b.prefix + name) }

@@ -35,6 +35,7 @@ type Store interface {
 type Location struct {
 	URL      string // an absolute path, or s3://BUCKET/PREFIX
 	Endpoint string
+	Region   string // empty: that of the AWS tools
 	// AsOf, unless it is zero, makes a versioned bucket read-only and shows it as it was then.
 	AsOf time.Time
 }

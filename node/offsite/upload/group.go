@@ -80,7 +80,7 @@ func sectionOf(key []byte) []byte {
 
 // eachRow visits the rows of the new table.
 func (g *groupUpload) eachRow(ctx context.Context, previous *pb.OffsiteGroup, visit meta.RowFunc) error {
-	scan := func(visit meta.RowFunc) error { return g.export.Scan(g.request.Ranges, visit) }
+	scan := func(visit meta.RowFunc) error { return g.export.Scan(g.request.Ranges, g.throttle.paced(ctx, visit)) }
 	if previous == nil {
 		return scan(visit)
 	}

@@ -42,7 +42,7 @@ type Pass struct {
 	Previous *archive.Point
 	// Series is the ID of the newest point in the folder, or less than any ID.
 	Series         string
-	Resend         []string
+	Name           archive.Namer // for the gaps
 	BytesPerSecond int64
 	Meter          *record.Meter
 
@@ -55,7 +55,7 @@ func (p *Pass) Run(ctx context.Context) error {
 	groups := make([]*pb.OffsiteGroup, 1+len(p.Cut.Pins))
 	p.active.Store(int64(len(groups)))
 	scopes := scopesOf(p.Map, p.Point.Excluded)
-	uploads, ctx := errgroup.WithContext(ctx)
+	uploads, within := errgroup.WithContext(ctx)
 	start := func(i int, id uint32, upload func() (*pb.OffsiteGroup, error)) {
 		uploads.Go(func() error {
 			defer p.active.Add(-1)
@@ -69,10 +69,10 @@ func (p *Pass) Run(ctx context.Context) error {
 			return nil
 		})
 	}
-	start(0, uint32(root.Group), func() (*pb.OffsiteGroup, error) { return p.uploadRoot(ctx) })
+	start(0, uint32(root.Group), func() (*pb.OffsiteGroup, error) { return p.uploadRoot(within) })
 	for i, pin := range p.Cut.Pins {
 		start(1+i, pin.Group, func() (*pb.OffsiteGroup, error) {
-			g, err := p.uploadGroup(ctx, pin, scopes[pin.Group])
+			g, err := p.uploadGroup(within, pin, scopes[pin.Group])
 			if err != nil {
 				return nil, fmt.Errorf("node %s: %w", p.Map.Node(pin.Node).GetName(), err)
 			}
@@ -86,7 +86,7 @@ func (p *Pass) Run(ctx context.Context) error {
 	p.Point.SentBytes += p.sent.Load()
 	for _, g := range groups {
 		for _, gap := range g.Gaps {
-			p.Point.Gaps = append(p.Point.Gaps, p.Map.Describe(store.NS(gap.Ns))+": "+gap.What)
+			p.Point.Gaps = append(p.Point.Gaps, p.Name(ctx, store.NS(gap.Ns), gap.What))
 		}
 	}
 	return nil
@@ -118,10 +118,12 @@ func (p *Pass) share() int64 { return p.BytesPerSecond / p.active.Load() }
 
 // uploadRoot writes a base each time, so that no damaged page can cost more than one point its registry.
 func (p *Pass) uploadRoot(ctx context.Context) (*pb.OffsiteGroup, error) {
-	link := newLink()
-	link.limit(p.share())
-	to := p.Point.Archive
-	to.Store = link.to(to.Store, p.Resend)
+	to, err := p.Point.Mending(ctx)
+	if err != nil {
+		return nil, err
+	}
+	link := target.NewLink(p.share())
+	to.Store = link.To(to.Store)
 	table := to.NewWriter(ctx, p.Series, archive.Layout{Vital: true})
 	defer table.Close()
 	for _, row := range p.Cut.Root {
@@ -130,14 +132,14 @@ func (p *Pass) uploadRoot(ctx context.Context) (*pb.OffsiteGroup, error) {
 		}
 	}
 	tables, err := table.AppendTo(ctx, nil)
-	p.count(int64(len(p.Cut.Root)), link.sent.Load())
+	p.count(int64(len(p.Cut.Root)), link.Sent())
 	return &pb.OffsiteGroup{Tables: tables}, err
 }
 
 func (p *Pass) uploadGroup(ctx context.Context, pin backup.Pin, s scope) (*pb.OffsiteGroup, error) {
 	_, err := call(ctx, p.Fabric, pin, rpc.OffsiteStart, &pb.OffsiteUpload{
 		Pin: pin.Name, Target: p.Location.URL, Endpoint: p.Location.Endpoint, Folder: p.Point.Folder, Series: p.Series,
-		Ranges: s.ranges, Scope: s.digest(), Previous: p.chainToExtend(pin.Group, s), Resend: p.Resend, BytesPerSecond: p.share(),
+		Ranges: s.ranges, Scope: s.digest(), Previous: p.chainToExtend(pin.Group, s), BytesPerSecond: p.share(),
 	})
 	if err != nil {
 		return nil, err

@@ -10,7 +10,9 @@ import (
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/meta"
 	"github.com/cairn-storage/cairn/node/offsite/archive"
+	"github.com/cairn-storage/cairn/node/offsite/record"
 	"github.com/cairn-storage/cairn/node/offsite/target"
+	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/node/rpc"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -30,7 +32,8 @@ type Source struct {
 	Meta     *meta.Server
 	Blobs    *blob.Client
 	Machines []store.Machine
-	Key      [32]byte
+	Key      [32]byte // of the cluster
+	View     *root.View
 	// Slowdown returns the p99 of the cluster's clients in percent of the usual one, or 0 without clients.
 	Slowdown func() uint32
 	// Short reports whether the metadata disk is nearly full.
@@ -55,7 +58,7 @@ type pin struct {
 	cancel  context.CancelFunc
 	idle    *time.Timer
 	request chan *pb.OffsiteUpload // only the first counts
-	link    *link
+	link    *target.Link
 	rows    atomic.Int64
 
 	done   chan struct{} // closed when the fields below are set
@@ -99,7 +102,7 @@ func (s *Server) pin(ctx context.Context, _ fabric.Peer, c *pb.BackupCall) (*pb.
 	life, cancel := context.WithCancel(s.life)
 	p := &pin{
 		began: time.Now(), cancel: cancel, idle: time.AfterFunc(pinIdle, cancel),
-		request: make(chan *pb.OffsiteUpload, 1), link: newLink(), done: make(chan struct{}),
+		request: make(chan *pb.OffsiteUpload, 1), link: target.NewLink(0), done: make(chan struct{}),
 	}
 	s.pins[c.Pin] = p
 	s.running.Go(func() {
@@ -121,16 +124,29 @@ func (s *Server) upload(ctx context.Context, p *pin, export *meta.Export) (*pb.O
 	case <-ctx.Done():
 		return nil, errNoPin
 	case r := <-p.request:
-		to, err := target.Open(ctx, target.Location{URL: r.Target, Endpoint: r.Endpoint})
+		to, err := s.open(ctx, r, p.link)
 		if err != nil {
 			return nil, err
 		}
-		g := &groupUpload{
-			source: s.source, throttle: s.throttle, export: export, request: r, rows: &p.rows,
-			to: archive.New(p.link.to(to, r.Resend), r.Folder, s.source.Key),
-		}
+		g := &groupUpload{source: s.source, throttle: s.throttle, export: export, request: r, rows: &p.rows, to: to}
 		return g.run(ctx)
 	}
+}
+
+func (s *Server) open(ctx context.Context, r *pb.OffsiteUpload, link *target.Link) (none archive.Archive, _ error) {
+	keys, err := record.KeysOf(s.source.View, s.source.Key)
+	if err != nil {
+		return none, err
+	}
+	to, err := target.Open(ctx, target.Location{URL: r.Target, Endpoint: r.Endpoint})
+	if err != nil {
+		return none, err
+	}
+	a, err := archive.New(link.To(to), r.Folder, keys)
+	if err != nil {
+		return none, err
+	}
+	return a.Mending(ctx)
 }
 
 func (s *Server) find(name string) (*pin, error) {
@@ -149,7 +165,7 @@ func (s *Server) start(_ context.Context, _ fabric.Peer, r *pb.OffsiteUpload) (*
 	if err != nil {
 		return nil, err
 	}
-	p.link.limit(r.BytesPerSecond)
+	p.link.Limit(r.BytesPerSecond)
 	select {
 	case p.request <- r:
 	default:
@@ -162,7 +178,7 @@ func (s *Server) poll(ctx context.Context, _ fabric.Peer, r *pb.OffsitePoll) (*p
 	if err != nil {
 		return nil, err
 	}
-	p.link.limit(r.BytesPerSecond)
+	p.link.Limit(r.BytesPerSecond)
 	if s.source.Short() && time.Since(p.began) > shortPin {
 		return nil, Again("its metadata disk is nearly full")
 	}
@@ -174,7 +190,7 @@ func (s *Server) poll(ctx context.Context, _ fabric.Peer, r *pb.OffsitePoll) (*p
 	case <-ctx.Done():
 	}
 	progress.Rows = p.rows.Load()
-	progress.SentBytes = p.link.sent.Load()
+	progress.SentBytes = p.link.Sent()
 	return progress, err
 }
 

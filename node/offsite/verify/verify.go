@@ -1,5 +1,5 @@
 // Package verify checks that an off-site target has every object of a point, and reads some or all
-// of them. It changes nothing, and needs no cluster.
+// of them. It needs no cluster, and writes nothing but marks of damage.
 package verify
 
 import (
@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"path"
 	"sync"
+	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
 
@@ -25,11 +26,20 @@ const (
 	Pages Depth = iota
 	// Listing also finds every blob there.
 	Listing
-	// Sample also reads about sampleObjects pages and as many blobs.
+	// Sample also reads about sampleObjects pages and as many blobs. It compares the rows that it
+	// reads with the lists of blobs.
 	Sample
 	// All reads every object.
 	All
 )
+
+// Reading returns the depth that reads all objects, or a sample.
+func Reading(all bool) Depth {
+	if all {
+		return All
+	}
+	return Sample
+}
 
 const (
 	sampleObjects = 200
@@ -44,44 +54,75 @@ type Result struct {
 	BlobBytes                int64 // of all blobs that the point lists; 0 at the depth Pages
 	Faults                   int64
 	Damaged                  map[string]*archive.Damage // the first faults, by name
+	// Unmarked says that damage may remain which has no mark and does not show in a listing: a mark
+	// was refused, or a sample has met several such objects.
+	Unmarked bool
+}
+
+// Options describe a check.
+type Options struct {
+	Depth    Depth
+	Machines []store.Machine // from the depth Sample on
+	Meter    *record.Meter
+	// Mark has damaged objects marked at the target.
+	Mark bool
 }
 
 type checker struct {
-	point *archive.Point
-	depth Depth
-	meter *record.Meter
+	Options
+	point     *archive.Point
+	listed    *blobFilter  // nil if rows are not compared with it
+	surprises atomic.Int64 // damaged objects that seemed sound in the listing
 
 	mu sync.Mutex
 	Result
 }
 
+// marked stands for the listed size of an object that has a mark.
+const marked = -1
+
 // Check examines a point. An error means that the target could not be asked.
-func Check(ctx context.Context, p *archive.Point, depth Depth, meter *record.Meter) (*Result, error) {
-	c := &checker{point: p, depth: depth, meter: meter, Result: Result{Damaged: map[string]*archive.Damage{}}}
-	meter.Begin("checking objects", 0)
+func Check(ctx context.Context, p *archive.Point, o Options) (*Result, error) {
+	c := &checker{Options: o, point: p, Result: Result{Damaged: map[string]*archive.Damage{}}}
+	c.Meter.Begin("checking objects", 0)
 	inventory := p.NewInventory()
 	for _, t := range p.Tables() {
-		if err := c.note(inventory.Add(ctx, t)); err != nil {
+		if err := c.note(ctx, inventory.Add(ctx, t)); err != nil {
 			return nil, err
 		}
 	}
-	if err := c.checkPages(ctx, inventory.Pages); err != nil || depth == Pages {
-		return &c.Result, err
+	if c.Depth > Pages {
+		if err := c.checkLists(ctx, inventory); err != nil {
+			return nil, err
+		}
+	}
+	err := c.checkPages(ctx, inventory)
+	c.Unmarked = c.Unmarked || c.Read < c.Objects && c.surprises.Load() > 1
+	return &c.Result, err
+}
+
+// checkLists checks the listed blobs, and remembers them if those are all that the rows may need.
+func (c *checker) checkLists(ctx context.Context, inventory *archive.Inventory) error {
+	if c.Depth >= Sample && c.Faults == 0 && len(c.point.Gaps) == 0 {
+		c.listed = newBlobFilter(inventory.Listed)
 	}
 	parts := inventory.Parts()
 	for _, part := range parts {
-		needed, err := inventory.Needed(ctx, part, c.note)
+		needed, err := inventory.Needed(ctx, part, func(err error) error {
+			c.listed = nil
+			return c.note(ctx, err)
+		})
 		if err != nil {
-			return nil, err
+			return err
 		}
 		if err := c.checkBlobs(ctx, part, needed, len(needed)*len(parts)); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	return &c.Result, nil
+	return nil
 }
 
-func (c *checker) checkPages(ctx context.Context, needed map[string]int64) error {
+func (c *checker) checkPages(ctx context.Context, inventory *archive.Inventory) error {
 	listed := map[string]int64{}
 	err := c.point.Store.List(ctx, c.point.PagePrefix(), func(name string, size int64) error {
 		listed[path.Base(name)] = size
@@ -90,10 +131,20 @@ func (c *checker) checkPages(ctx context.Context, needed map[string]int64) error
 	if err != nil {
 		return err
 	}
+	err = c.point.Store.List(ctx, c.point.Marks().PagePrefix(), func(name string, _ int64) error {
+		listed[path.Base(name)] = marked
+		return nil
+	})
+	if err != nil {
+		return err
+	}
 	reads, ctx := errgroup.WithContext(ctx)
 	reads.SetLimit(readsAtOnce)
-	for name, size := range needed {
-		c.checkObject(reads, listed[name], size, len(needed), func() error {
+	for name, size := range inventory.Pages {
+		c.checkObject(ctx, reads, object{c.point.PagePrefix() + name, size, listed[name]}, len(inventory.Pages), func() error {
+			if c.listed != nil && inventory.HasRefs[name] {
+				return c.checkRefs(ctx, name)
+			}
 			_, err := c.point.Page(ctx, name)
 			return err
 		})
@@ -108,12 +159,25 @@ func (c *checker) checkBlobs(ctx context.Context, part archive.Part, needed map[
 		size := int64(needed[id])
 		delete(needed, id)
 		c.BlobBytes += size
-		c.checkObject(reads, listed, size, total, func() error {
+		if c.listed != nil {
+			c.listed.add(id)
+		}
+		c.checkObject(ctx, reads, object{c.point.BlobName(id), size, listed}, total, func() error {
 			_, _, err := c.point.Blob(ctx, id)
 			return err
 		})
 	}
-	err := c.point.ListBlobs(ctx, part, func(id store.BlobID, name string, size int64) error {
+	marks := c.point.Marks()
+	err := marks.ListBlobs(ctx, part, func(id store.BlobID, name string, _ int64) error {
+		if needed[id] != 0 && name == marks.BlobName(id) {
+			check(id, marked)
+		}
+		return nil
+	})
+	if err != nil {
+		return cmp.Or(reads.Wait(), err)
+	}
+	err = c.point.ListBlobs(ctx, part, func(id store.BlobID, name string, size int64) error {
 		if needed[id] != 0 && name == c.point.BlobName(id) {
 			check(id, size)
 		}
@@ -127,24 +191,49 @@ func (c *checker) checkBlobs(ctx context.Context, part archive.Part, needed map[
 	return cmp.Or(reads.Wait(), err)
 }
 
+// object has the size that a point expects, and that in the listing.
+type object struct {
+	name         string
+	size, listed int64
+}
+
 // checkObject reads one of total objects if it is in the sample, or if the listing has another size.
-func (c *checker) checkObject(reads *errgroup.Group, listed, size int64, total int, read func() error) {
+func (c *checker) checkObject(ctx context.Context, reads *errgroup.Group, o object, total int, read func() error) {
 	c.Objects++
-	c.meter.Add(1, 0)
-	if listed != size || c.depth == All || c.depth == Sample && rand.IntN(total) < sampleObjects {
+	c.Meter.Add(1, 0)
+	switch {
+	case o.listed == marked && c.Depth < Sample:
+		c.count(&archive.Damage{Name: o.name})
+	case o.listed != o.size || c.Depth == All || c.Depth == Sample && rand.IntN(total) < sampleObjects:
 		c.Read++
-		c.ReadBytes += size
-		c.meter.Add(0, size)
-		reads.Go(func() error { return c.note(read()) })
+		c.ReadBytes += o.size
+		c.Meter.Add(0, o.size)
+		reads.Go(func() error {
+			err := read()
+			if err != nil && o.listed == o.size {
+				c.surprises.Add(1)
+			}
+			return c.note(ctx, err)
+		})
 	}
 }
 
 // note records damage, and returns any other error.
-func (c *checker) note(err error) error {
+func (c *checker) note(ctx context.Context, err error) error {
 	damage := archive.DamageOf(err)
 	if damage == nil {
 		return err
 	}
+	c.count(damage)
+	if c.Mark && c.point.Mark(ctx, damage) != nil {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.Unmarked = true
+	}
+	return nil
+}
+
+func (c *checker) count(damage *archive.Damage) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.Damaged[damage.Name] == nil {
@@ -153,5 +242,4 @@ func (c *checker) note(err error) error {
 	if len(c.Damaged) < MaxNamed {
 		c.Damaged[damage.Name] = damage
 	}
-	return nil
 }

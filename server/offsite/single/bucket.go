@@ -5,8 +5,11 @@ import (
 	"fmt"
 	"hash/crc32"
 	"slices"
+	"time"
 
+	"github.com/cairn-storage/cairn/account/iam/policy"
 	"github.com/cairn-storage/cairn/node/offsite/archive"
+	"github.com/cairn-storage/cairn/objectapi/authz"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/objectapi/bucketcopy"
 	"github.com/cairn-storage/cairn/objectapi/machine"
@@ -74,6 +77,11 @@ func (r *restorer) newBucket(ctx context.Context, buckets *bucket.Registry, from
 		return nil, err
 	}
 	mark := machine.Pair{Name: incompleteTag, Value: fmt.Sprintf("%s %s %08x", r.point.ID, r.Name, crc32.ChecksumIEEE([]byte(r.Path)))}
+	settings, err := r.bucketSettings(ctx, buckets, from, owner.CanonicalID)
+	if err != nil {
+		return nil, err
+	}
+	settings[bucket.FieldTags] = append(settings[bucket.FieldTags], bucket.EncodeTags([]machine.Pair{mark})...)
 	to, err := buckets.Read(ctx, r.NewName)
 	switch {
 	case err == nil:
@@ -86,6 +94,8 @@ func (r *restorer) newBucket(ctx context.Context, buckets *bucket.Registry, from
 	case r.S3 == nil:
 		return nil, store.Errorf(store.KindUnavailable, "restore", "this node does not serve S3; use another")
 	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute) // a bucket without the tag cannot be continued
+	defer cancel()
 	if err := r.S3.CreateBucket(ctx, owner.Name, r.NewName); err != nil {
 		return nil, err
 	}
@@ -94,10 +104,65 @@ func (r *restorer) newBucket(ctx context.Context, buckets *bucket.Registry, from
 		return nil, err
 	}
 	return buckets.Update(ctx, to, func(_ *bucket.Bucket, docs *bucket.Docs) error {
-		docs[bucket.FieldTags] = bucket.EncodeTags([]machine.Pair{mark})
-		if from.Has(bucket.FieldVersioning) {
-			docs[bucket.FieldVersioning] = []byte("<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
+		for field, doc := range settings {
+			if len(doc) > 0 {
+				docs[field] = doc
+			}
 		}
 		return nil
 	})
+}
+
+// bucketSettings returns those that the copy takes from its original.
+func (r *restorer) bucketSettings(ctx context.Context, buckets *bucket.Registry, from *bucket.Bucket, owner string) (docs bucket.Docs, _ error) {
+	latest, err := buckets.Read(ctx, from.Name)
+	if store.Is(err, store.KindNotFound) || err == nil && latest.ID != from.ID {
+		latest = from
+	} else if err != nil {
+		return docs, err
+	}
+	tags, err := latest.Tags()
+	if err != nil && archive.DamageOf(err) == nil {
+		return docs, err
+	}
+	docs[bucket.FieldPolicy], err = r.bucketPolicy(err != nil, from, latest)
+	if err != nil {
+		return docs, err
+	}
+	docs[bucket.FieldTags] = bucket.EncodeTags(slices.DeleteFunc(slices.Clone(tags), func(t machine.Pair) bool { return owner != from.Owner || !keepsTag(t.Name) }))
+	docs[bucket.FieldABAC] = latest.Doc(bucket.FieldABAC)
+	if from.Has(bucket.FieldVersioning) {
+		docs[bucket.FieldVersioning] = []byte("<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
+	}
+	encryption, err := sse.Setting.Of(from)
+	if encryption != nil && encryption.KeyID != "" {
+		_, err = r.Keys.Resolve(ctx, owner, encryption.KeyID)
+	}
+	if store.Is(err, store.KindNotFound) { // the key was deleted since
+		return docs, nil
+	}
+	docs[bucket.FieldEncryption] = from.Doc(bucket.FieldEncryption)
+	return docs, err
+}
+
+// bucketPolicy returns the stored form of the copy's policy, or nil.
+func (r *restorer) bucketPolicy(tagsLost bool, originals ...*bucket.Bucket) ([]byte, error) {
+	d := denials{kind: policy.OfBucket, actions: "s3:*", failed: tagsLost}
+	d.rename = func(resource string) string { return renameBucket(resource, r.Name, r.NewName) }
+	for _, b := range originals {
+		switch p, err := authz.PolicyOf(b); {
+		case store.Is(err, store.KindCorrupt):
+			d.failed = true
+		case err != nil:
+			return nil, err
+		case p != nil:
+			d.add(&p.ResourcePolicy)
+		}
+	}
+	p, notes := d.result()
+	r.result.Notes = append(r.result.Notes, notes...)
+	if p == nil {
+		return nil, nil
+	}
+	return authz.PolicyDoc(*p)
 }

@@ -11,16 +11,17 @@ import (
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/node/offsite/archive"
 	"github.com/cairn-storage/cairn/node/offsite/pointstore"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/store"
 )
 
 // Contents lists the resources that can be restored from a point.
-func (c *Cluster) Contents(ctx context.Context, point *archive.Point) (*client.OffsiteContents, error) {
+func Contents(ctx context.Context, point *archive.Point, machines []store.Machine) (*client.OffsiteContents, error) {
 	contents, err := point.Open(ctx)
 	if err != nil {
 		return nil, err
 	}
-	source := pointstore.New(contents, c.Machines)
+	source := pointstore.New(contents, machines)
 	names, err := catalog.New(source).Names(ctx, control.Operator)
 	if err != nil {
 		return nil, err
@@ -30,7 +31,9 @@ func (c *Cluster) Contents(ctx context.Context, point *archive.Point) (*client.O
 	for _, ns := range contents.Namespaces() {
 		switch ns.Kind() {
 		case store.KindObject:
-			list.Buckets = append(list.Buckets, entries[ns].Name)
+			if b, err := bucket.Open(entries[ns]); err != nil || !b.Has(bucket.FieldDirectory) { // else a filesystem has its data
+				list.Buckets = append(list.Buckets, entries[ns].Name)
+			}
 		case store.KindFile:
 			list.Filesystems = append(list.Filesystems, entries[ns].Name)
 		case store.KindBlock:

@@ -3,8 +3,11 @@ package single
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
+	"github.com/cairn-storage/cairn/account/iam/policy"
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/fileapi/backup"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
@@ -58,7 +61,10 @@ func (r *restorer) newFilesystem(ctx context.Context, from *catalog.Filesystem) 
 	if err != nil {
 		return nil, err
 	}
-	settings := &catalog.Settings{}
+	settings, err := r.filesystemProtection(ctx, from, old, owner.CanonicalID)
+	if err != nil {
+		return nil, err
+	}
 	if old.Encryption != nil {
 		settings.Encryption, err = catalog.NewEncryption(ctx, r.Keys, owner.CanonicalID, r.NewName, old.Encryption.KeyID)
 	}
@@ -73,6 +79,32 @@ func (r *restorer) newFilesystem(ctx context.Context, from *catalog.Filesystem) 
 		err = r.nameTaken()
 	}
 	return to, err
+}
+
+// filesystemProtection returns settings with the tags and the policy of the copy.
+func (r *restorer) filesystemProtection(ctx context.Context, from *catalog.Filesystem, old *catalog.Settings, owner string) (*catalog.Settings, error) {
+	latest := old
+	live, err := r.Files.Find(ctx, from.ID())
+	if err == nil {
+		latest, err = live.Settings()
+	}
+	if err != nil && !store.Is(err, store.KindNotFound) {
+		return nil, err
+	}
+	// A former policy denies whatever it does not allow.
+	d := denials{kind: policy.OfFilesystem, actions: "elasticfilesystem:Client*", failed: old.FormerPolicy+latest.FormerPolicy != ""}
+	d.rename = func(resource string) string {
+		if strings.HasSuffix(resource, "/"+from.ID()) || policy.Match(resource, from.ARN(r.Region)) {
+			return "*"
+		}
+		return resource
+	}
+	d.add(old.Policy)
+	d.add(latest.Policy)
+	p, notes := d.result()
+	r.result.Notes = append(r.result.Notes, notes...)
+	tags := slices.DeleteFunc(slices.Clone(latest.Tags), func(t catalog.Tag) bool { return owner != from.Owner || !keepsTag(t.Key) })
+	return &catalog.Settings{Policy: p, Tags: tags}, nil
 }
 
 func (r *restorer) mount(ctx context.Context, f *catalog.Filesystem, keys *kms.Service, cfg mount.Config) (*mount.FS, error) {

@@ -10,6 +10,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"strconv"
 	"sync"
@@ -35,6 +36,7 @@ type Cluster struct {
 	Machines   []store.Machine
 	ClusterKey [32]byte
 	RootKeys   rootkey.Ring
+	Region     string
 	IAM        *iam.Service
 	Keys       *kms.Service
 	BucketKeys *sse.Keys
@@ -55,13 +57,13 @@ type restorer struct {
 
 	mu      sync.Mutex
 	result  client.OffsiteRestored
-	objects []string // the damaged ones
+	objects map[string]*archive.Damage
 }
 
 // Restore copies a resource. Damaged parts are left out and named in the result. It also returns
 // the damaged objects of the target.
-func (c *Cluster) Restore(ctx context.Context, point *archive.Point, x client.OffsiteRestoreRequest, meter *record.Meter) (*client.OffsiteRestored, []string, error) {
-	r := &restorer{Cluster: c, OffsiteRestoreRequest: x, point: point, meter: meter}
+func (c *Cluster) Restore(ctx context.Context, point *archive.Point, x client.OffsiteRestoreRequest, meter *record.Meter) (*client.OffsiteRestored, []*archive.Damage, error) {
+	r := &restorer{Cluster: c, OffsiteRestoreRequest: x, point: point, meter: meter, objects: map[string]*archive.Damage{}}
 	run := map[string]func(context.Context) error{"bucket": r.bucket, "volume": r.volume, "filesystem": r.filesystem}[x.Kind]
 	if run == nil || x.Name == "" || x.NewName == "" {
 		return nil, nil, store.Errorf(store.KindInvalid, "restore", "give a name, a new name, and bucket, volume or filesystem as the kind")
@@ -79,13 +81,14 @@ func (c *Cluster) Restore(ctx context.Context, point *archive.Point, x client.Of
 	r.result.Point = string(point.ID)
 	r.result.Items = meter.Read().Items
 	r.result.Bytes = meter.Read().Bytes
-	return &r.result, r.objects, nil
+	return &r.result, slices.Collect(maps.Values(r.objects)), nil
 }
 
 // owner returns the account for the copy: the original's, or root if that was deleted.
 func (r *restorer) owner(ctx context.Context, original string) (iam.Account, error) {
 	account, err := r.IAM.Find(ctx, original)
 	if store.Is(err, store.KindNotFound) {
+		r.result.Notes = append(r.result.Notes, "the original's account is gone, so the copy belongs to root and has no tags")
 		return r.IAM.Find(ctx, iam.RootAccount)
 	}
 	return account, err
@@ -98,8 +101,8 @@ func (r *restorer) damaged(what string, err error) {
 	defer r.mu.Unlock()
 	if damage := archive.DamageOf(err); damage != nil {
 		err = damage
-		if len(r.objects) < verify.MaxNamed && !slices.Contains(r.objects, damage.Name) {
-			r.objects = append(r.objects, damage.Name)
+		if len(r.objects) < verify.MaxNamed {
+			r.objects[damage.Name] = damage
 		}
 	}
 	r.result.Faults++

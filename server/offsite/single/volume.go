@@ -3,6 +3,7 @@ package single
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/cairn-storage/cairn/blockapi/control"
@@ -30,7 +31,12 @@ func (r *restorer) volume(ctx context.Context) error {
 		if err != nil {
 			return r.notInPoint("snapshot", r.Path, err)
 		}
+		x, err := from.Snapshot(ctx, control.Operator, id)
+		if err != nil {
+			return err
+		}
 		snapshot = id.Number
+		v.Spec = specFor(v.Spec, x.Size)
 	}
 	for _, gap := range r.point.Gaps {
 		if snapshot == 0 && strings.HasPrefix(gap, "volume "+v.ID.String()) {
@@ -41,7 +47,24 @@ func (r *restorer) volume(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	live, err := r.Volumes.Volume(ctx, control.Operator, v.ID)
+	if err == nil {
+		v.Tags = live.Tags
+	} else if !store.Is(err, store.KindNotFound) {
+		return err
+	}
+	v.Tags = slices.DeleteFunc(v.Tags, func(t machine.Tag) bool { return owner.CanonicalID != v.User || !keepsTag(t.Key) })
 	r.meter.Begin("copying chunks", 0)
 	x := control.Restore{From: from, To: r.Volumes, Volume: v, Snapshot: snapshot, Name: r.NewName, Owner: owner.CanonicalID, Copied: r.copied, Damaged: r.damaged}
 	return x.Run(ctx)
+}
+
+// specFor returns a volume's spec with the size of its snapshot, unless its type or its IOPS need more.
+func specFor(spec machine.Spec, size uint32) machine.Spec {
+	smaller := machine.Attributes{Spec: spec}
+	smaller.Size = size
+	if smaller.Check() != nil {
+		return spec
+	}
+	return smaller.Spec
 }

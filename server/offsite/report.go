@@ -1,4 +1,4 @@
-package verify
+package offsite
 
 import (
 	"context"
@@ -10,18 +10,14 @@ import (
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/node/meta"
 	"github.com/cairn-storage/cairn/node/offsite/archive"
-	"github.com/cairn-storage/cairn/node/offsite/record"
+	"github.com/cairn-storage/cairn/node/offsite/verify"
 	"github.com/cairn-storage/cairn/store"
 )
 
-// Report checks a point, reading a sample or all of it. It also returns the names of the damaged objects.
-func Report(ctx context.Context, p *archive.Point, all bool, machines []store.Machine, meter *record.Meter) (*client.OffsiteVerification, []string, error) {
+// Report checks a point, and names the data that its damage affects.
+func Report(ctx context.Context, p *archive.Point, o verify.Options) (*client.OffsiteVerification, *verify.Result, error) {
 	p.ConfirmDamage(true)
-	depth := Sample
-	if all {
-		depth = All
-	}
-	r, err := Check(ctx, p, depth, meter)
+	r, err := verify.Check(ctx, p, o)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -29,7 +25,7 @@ func Report(ctx context.Context, p *archive.Point, all bool, machines []store.Ma
 		Point: string(p.ID), At: time.Now().UTC(), Objects: r.Objects, Read: r.Read, ReadBytes: r.ReadBytes, Faults: r.Faults, Affected: p.Gaps,
 	}
 	if r.Faults == 0 {
-		return v, nil, nil
+		return v, r, nil
 	}
 	if _, err := p.Store.Size(ctx, p.PointName(p.ID)); err != nil {
 		return nil, nil, fmt.Errorf("point %s may have expired during the check: %w", p.ID, err)
@@ -38,14 +34,14 @@ func Report(ctx context.Context, p *archive.Point, all bool, machines []store.Ma
 	for _, name := range names {
 		v.Damaged = append(v.Damaged, r.Damaged[name].Error())
 	}
-	meter.Begin("finding the affected data", 0)
-	affected, err := r.affected(ctx, p, machines)
+	o.Meter.Begin("finding the affected data", 0)
+	affected, err := affectedBy(ctx, r, p, o.Machines)
 	v.Affected = slices.Concat(v.Affected, affected)
-	return v, names, err
+	return v, r, err
 }
 
-// affected reads all rows of a point, and names the data that needs the damaged objects.
-func (r *Result) affected(ctx context.Context, p *archive.Point, machines []store.Machine) (all []string, _ error) {
+// affectedBy reads all rows of a point, and names the data that needs the damaged objects.
+func affectedBy(ctx context.Context, r *verify.Result, p *archive.Point, machines []store.Machine) (all []string, _ error) {
 	contents, err := p.Open(ctx)
 	if archive.DamageOf(err) != nil {
 		return []string{"the name registry, and so the whole point"}, nil
@@ -53,10 +49,11 @@ func (r *Result) affected(ctx context.Context, p *archive.Point, machines []stor
 	if err != nil {
 		return nil, err
 	}
+	name := namerOfPoint(contents, machines)
 	for _, ns := range contents.Namespaces() {
-		err := r.eachAffected(ctx, contents, ns, machines, func(what string) {
-			if len(all) < MaxNamed {
-				all = append(all, contents.Map.Describe(ns)+": "+what)
+		err := eachAffected(ctx, r, contents, ns, machines, func(what string) {
+			if len(all) < verify.MaxNamed {
+				all = append(all, name(ctx, ns, what))
 			}
 		})
 		if err != nil {
@@ -66,7 +63,7 @@ func (r *Result) affected(ctx context.Context, p *archive.Point, machines []stor
 	return slices.Compact(all), nil
 }
 
-func (r *Result) eachAffected(ctx context.Context, c *archive.Contents, ns store.NS, machines []store.Machine, found func(what string)) error {
+func eachAffected(ctx context.Context, r *verify.Result, c *archive.Contents, ns store.NS, machines []store.Machine, found func(what string)) error {
 	isDamaged := func(ref store.Ref) bool { return r.Damaged[c.BlobName(ref.Blob.Stored())] != nil }
 	visit := func(key, value []byte) error {
 		_, what, refs, err := meta.RefsOfExported(machines, key, value)
