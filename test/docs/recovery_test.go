@@ -10,6 +10,7 @@ import (
 )
 
 // The page on disaster recovery assumes a store, a cluster with data, a disaster and a service manager.
+// One node is lost, and three processes replace it.
 const (
 	recoverySetup = `
 export PATH=$PWD/bin:$PATH
@@ -25,11 +26,13 @@ systemctl() {
 	rm -f node.log
 	env -u CAIRN_ADMIN cairn server --config node.yaml "${@:3}" >node.log 2>&1 &
 	node=$!
+	[ ! -e restore.log ] || join_others
 	await "is ready" node.log
 }
 systemctl start cairn --bootstrap --bucket photos
+await '"cluster_key": "not shown' node.log
 key=$(awk '/ = /{print $3}' node/credentials | paste -sd:)
-s3() { curl -fsS --aws-sigv4 aws:amz:us-east-1:s3 -u "$key" -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' "http://127.0.0.1:9000/$@"; }
+s3() { curl -fsS --aws-sigv4 aws:amz:us-east-1:s3 -u "$key" -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' "http://127.0.0.1:${port:-9000}/$@"; }
 s3 photos/2026/Makefile -T Makefile
 cairn volume create db --size 1GiB
 cairn fs create home
@@ -42,8 +45,26 @@ cairn umount mnt
 s3 photos-restored/2026/Makefile | cmp - Makefile
 kill -9 $node
 wait $node || rm -r node
+echo "expect: 3" >>node.yaml
+join_others() {
+	await "serves cluster traffic" node.log
+	for n in 2 3; do
+		mkdir host$n
+		printf '%s\n' "$SETTING" "name: host$n" "dir: $PWD/host$n/node" "listen: 127.0.0.1:740$n" "s3: 127.0.0.1:910$n" \
+			{admin,nbd,files}": 127.0.0.1:0" >host$n/node.yaml
+		(cd host$n; eval "$(grep '^ *cairn join' ../restore.log)")
+		cairn server --config host$n/node.yaml >host$n/log 2>&1 &
+	done
+}
 `
 	recoveryCheck = `
+await "is ready" host3/log
+port=9103 s3 photos/2026/Makefile | cmp - Makefile
+cairn offsite run --admin host3/node
+cairn offsite kit >private.json
+[ "$(stat -c %a private.json)" = 600 ]
+cairn offsite verify --all --kit kit.json
+cairn offsite show "$point" --kit kit.json | grep photos
 s3 photos/2026/Makefile | cmp - Makefile
 env -u AWS_ACCESS_KEY_ID -u AWS_SECRET_ACCESS_KEY cairn mount home mnt
 cmp mnt/ann/Makefile Makefile
@@ -65,7 +86,7 @@ func TestDisasterRecoveryCommandsRun(t *testing.T) {
 		case b.language == "yaml":
 			script += "SETTING='" + text + "'" + recoverySetup
 		case strings.Contains(text, "restore cluster"):
-			script += recoveryDisaster + "unset CAIRN_ADMIN\n" + text + "export CAIRN_ADMIN=$PWD/node\n"
+			script += recoveryDisaster + "unset CAIRN_ADMIN\n" + strings.Replace(text, "--once", "--once >restore.log", 1) + "export CAIRN_ADMIN=$PWD/node\n"
 		case b.language == "sh":
 			script += text
 		}

@@ -139,8 +139,12 @@ func TestPointsUnderChaos(t *testing.T) {
 		rounds, restoreEvery = 12, 3
 	}
 	c := newCluster(t, sixNodes, newVault(t).Location)
+	c.behind.Store(int64(clockSteps * clockStep))
 	c.start().createBucket("quiet")
-	c.putMany("quiet", "", 100, 20*kib) // concurrent writes share packs
+	c.putMany("quiet", "packed/", 100, 20*kib) // concurrent writes share packs
+	for i := range 40 {
+		c.put("quiet", fmt.Sprint("loose/", i), content(i, 60*kib))
+	}
 	quiet := c.objects("quiet", "")
 
 	writers := []*writer{objectWriter(c), volumeWriter(c), fileWriter(c)}

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -47,7 +48,7 @@ type cluster struct {
 	groups   int
 	offsite  config.Offsite
 	rootKeys rootkey.Ring
-	behind   time.Duration // of the engine's clock
+	behind   atomic.Int64 // nanoseconds, of the engine's clock
 
 	cell     *local.Cell
 	at       server.Addresses
@@ -79,10 +80,9 @@ func (c *cluster) tryStart(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelError}))
-	behind := c.behind
 	cell := must(local.Open(ctx, local.Config{
 		Dir: c.dir, Layout: c.layout, Machines: server.StateMachines(), Logger: log,
-		Clock: func() time.Time { return time.Now().Add(-behind) },
+		Clock: func() time.Time { return time.Now().Add(-time.Duration(c.behind.Load())) },
 		Configure: func(n *config.Config) {
 			n.Offsite = c.offsite
 			n.MetaGroups = c.groups

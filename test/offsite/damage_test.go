@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -15,9 +16,13 @@ import (
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/local"
 	"github.com/cairn-storage/cairn/node/meta"
+	"github.com/cairn-storage/cairn/node/offsite/archive"
+	"github.com/cairn-storage/cairn/node/offsite/record"
 	"github.com/cairn-storage/cairn/node/offsite/restore"
 	"github.com/cairn-storage/cairn/node/offsite/target"
+	"github.com/cairn-storage/cairn/node/offsite/verify"
 	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/server"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -69,20 +74,22 @@ func TestDamageIsNamedAndTheRestRestored(t *testing.T) {
 	}
 	must(c.admin.CreateFilesystem(t.Context(), client.CreateFilesystemRequest{Name: "home"}))(t)
 	home := c.mount("home")
-	require.NoError(t, errors.Join(home.write(machine.Root, "cut", content(0, 500*kib)), home.write(machine.Root, "sound", content(0, 600*kib))))
+	require.NoError(t, errors.Join(home.write(home.mkdir("ann"), "cut", content(0, 500*kib)), home.write(machine.Root, "sound", content(0, 600*kib))))
 	p := c.point()
 	flipBit(t, blobOfSize(t, to, 200*kib))
 	flipBit(t, pagesOf(c, "unlucky")[0])
 	require.NoError(t, os.Remove(blobOfSize(t, to, 300*kib)))
 	require.NoError(t, os.Truncate(blobOfSize(t, to, 500*kib), 1000))
 
+	const lostFile = `filesystem home: file "/ann/cut"`
 	found := c.verifyAll(newest)
 	require.EqualValues(t, 4, found.Faults)
-	require.Subset(t, found.Affected, []string{`bucket data: key "flipped"`, `bucket data: key "missing"`, "bucket unlucky: its metadata"})
+	require.Subset(t, found.Affected, []string{`bucket data: key "flipped"`, `bucket data: key "missing"`, "bucket unlucky: its metadata", lostFile})
 	c.await("the damage to show", func(s *client.OffsiteStatus) bool { return s.Verified.Faults == 4 })
 
 	back := toRestore(t, oneNode, c.kit(), newest).start()
 	require.Len(t, back.restored.Damaged, 4)
+	require.Contains(t, strings.Join(back.restored.Damaged, "\n"), lostFile)
 	require.Equal(t, c.objects("data", "sound"), back.objects("data", "sound"))
 	require.Len(t, must(back.admin.CheckRestore(t.Context(), nil))(t).Dangling, 3)
 
@@ -130,7 +137,7 @@ func TestExpiryFreesOnlyWhatNoPointNeeds(t *testing.T) {
 	t.Parallel()
 	to := inDir(t)
 	c := newCluster(t, oneNode, to)
-	c.behind = 10 * 24 * time.Hour
+	c.behind.Store(int64(10 * 24 * time.Hour))
 	c.offsite.KeepHourly, c.offsite.KeepDaily, c.offsite.KeepWeekly, c.offsite.KeepMonthly = 0, 0, 0, 0
 	c.start().createBucket("data")
 	c.put("data", "kept", content(0, 200*kib))
@@ -140,7 +147,7 @@ func TestExpiryFreesOnlyWhatNoPointNeeds(t *testing.T) {
 	c.point()
 	require.Len(t, blobsAt(t, to), 2)
 	c.stop()
-	c.behind = 0
+	c.behind.Store(0)
 	p := c.start().point()
 	require.Len(t, must(c.admin.OffsitePoints(t.Context()))(t), 1)
 	require.Zero(t, c.verifyAll(at(p)).Faults)
@@ -195,4 +202,63 @@ func TestVanishedPointsAreReported(t *testing.T) {
 	require.NoError(t, c.admin.ForgetOffsitePoints(t.Context()))
 	c.point()
 	c.await("its end", func(s *client.OffsiteStatus) bool { return len(s.Vanished) == 0 && s.Missing == 0 })
+}
+
+// A sample finds only a part of the damage, and there is more than a result can name.
+func TestWidespreadDamageIsReplacedAtOnce(t *testing.T) {
+	t.Parallel()
+	to := inDir(t)
+	c := newCluster(t, oneNode, to).start()
+	c.createBucket("data")
+	blobs := 300
+	if long {
+		blobs = verify.MaxNamed + 200
+	}
+	c.putMany("data", "", blobs, store.SmallBlob)
+	c.point()
+	damaged := blobsAt(t, to)[50:]
+	for _, file := range damaged {
+		flipBit(t, file)
+	}
+	sample := must(c.admin.VerifyOffsite(t.Context(), client.OffsiteVerifyRequest{}, nil))(t)
+	require.Less(t, int(sample.Faults), len(damaged))
+	p := c.point()
+	require.Less(t, int(p.SentBytes), (len(damaged)+25)*store.SmallBlob, "sound blobs are not sent again")
+	require.Zero(t, c.verifyAll(at(p)).Faults)
+	require.Empty(t, must(filepath.Glob(to.URL+"/*/damaged/blobs/*/*"))(t))
+}
+
+func TestNoPointListsAMarkedBlob(t *testing.T) {
+	t.Parallel()
+	to := inDir(t)
+	c := newCluster(t, oneNode, to).start()
+	c.createBucket("data")
+	c.put("data", "a", content(0, 200*kib))
+	c.point()
+	flipBit(t, blobsAt(t, to)[0])
+	// As a verification that is interrupted before it tells the cluster.
+	p := must((&restore.Order{Kit: c.kit()}).Find(t.Context()))(t)
+	must(verify.Check(t.Context(), p, verify.Options{Depth: verify.All, Machines: server.StateMachines(), Meter: &record.Meter{}, Mark: true}))(t)
+	require.Zero(t, c.verifyAll(at(c.point())).Faults)
+}
+
+func TestVerificationComparesRowsWithLists(t *testing.T) {
+	t.Parallel()
+	ctx := t.Context()
+	c := newCluster(t, oneNode, inDir(t)).start()
+	must(c.admin.CreateVolume(ctx, client.CreateVolumeRequest{Name: "db", SizeGiB: 1}))(t)
+	require.NoError(t, c.attach("db").Write(content(0, 200*kib), 0, true))
+	c.point()
+	p := must((&restore.Order{Kit: c.kit()}).Find(ctx))(t)
+	for _, g := range p.Groups[1:] {
+		withoutList := p.NewWriter(ctx, "0", archive.Layout{})
+		require.NoError(t, must(p.Chain(ctx, g.Tables))(t).Cursor(nil, nil).Each(ctx, withoutList.Add))
+		g.Tables = must(withoutList.AppendTo(ctx, nil))(t)
+	}
+	require.NoError(t, p.Commit(ctx))
+	found := c.verifyAll(newest)
+	require.NotZero(t, found.Faults)
+	require.Contains(t, found.Damaged[0], "does not list it")
+	require.Contains(t, found.Affected[0], "volume db: MiB 0 to")
+	require.Zero(t, c.verifyAll(at(c.point())).Faults)
 }

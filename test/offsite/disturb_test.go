@@ -3,6 +3,8 @@ package offsite
 import (
 	"errors"
 	"fmt"
+	"strings"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 
@@ -14,7 +16,11 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// disturber changes ranges, compacts the volume and kills nodes. A request may fail, because
+// The clock jumps so that small blobs become old enough to be packed, and deleted ones to be
+// collected. All points stay within the hour in which none expires.
+const clockSteps, clockStep = 2, 16 * time.Minute
+
+// disturber changes ranges, has blobs packed, compacts the volume and kills nodes. A request may fail, because
 // earlier ones are in progress.
 type disturber struct {
 	*cluster
@@ -46,10 +52,35 @@ func (d *disturber) disturb(round int) {
 	_, err := d.admin.MergeRanges(ctx, client.RangeRequest{Name: "busy", Key: key(round + 32)})
 	d.count("merge", err)
 	d.compact()
+	if round%6 == 0 {
+		d.repack()
+	}
 	if round%2 == 1 {
 		victim := []string{"b1", "a1", "c1", "a2", "b2", "c2"}[round/2%6]
 		assert.NoError(d.t, errors.Join(d.cell.Kill(victim), d.cell.Start(victim)))
 	}
+}
+
+// repack lets time pass. It returns when some objects that nobody writes have moved to other blobs.
+func (d *disturber) repack() {
+	ctx := d.t.Context()
+	where := map[string]store.BlobID{}
+	survey := func() error {
+		return d.cell.Live()[0].Backups().EachRef(ctx, func(_ store.NS, what string, id store.BlobID) {
+			if was, known := where[what]; known && was != id && strings.Contains(what, "loose/") {
+				d.succeeded["repacking"]++
+			}
+			where[what] = id
+		})
+	}
+	assert.NoError(d.t, persist(ctx, survey))
+	d.behind.Add(-int64(clockStep))
+	assert.NoError(d.t, persist(ctx, func() error {
+		if err := survey(); err != nil || d.succeeded["repacking"] > 0 {
+			return err
+		}
+		return errors.New("no blob was repacked")
+	}))
 }
 
 func (d *disturber) compact() {

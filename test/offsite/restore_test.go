@@ -17,6 +17,7 @@ import (
 	"github.com/cairn-storage/cairn/account/kms/rootkey"
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/node/offsite/archive"
 	"github.com/cairn-storage/cairn/node/offsite/restore"
 	"github.com/cairn-storage/cairn/node/offsite/target"
 	"github.com/cairn-storage/cairn/node/pki"
@@ -31,7 +32,7 @@ func TestClusterComesBackInAnotherShape(t *testing.T) {
 	old.rootKeys = must(rootkey.Parse(strings.Repeat("ab", 32)))(t)
 	old.start().populate()
 	old.putMultipart("photos", "film")
-	old.point()
+	before := old.point()
 	want := old.everything()
 	oldToken := must(old.cell.Live()[0].Token(time.Hour))(t)
 	later := must(old.admin.CreateVolume(ctx, client.CreateVolumeRequest{SizeGiB: 1}))(t)
@@ -62,13 +63,21 @@ func TestClusterComesBackInAnotherShape(t *testing.T) {
 	c.moveAway("photos", "g", 2)
 	require.NoError(t, c.attach("db").Write(content("new", 5000), 5*mib+100, false))
 	require.NoError(t, c.mount("home").write(machine.Root, "new", content("new", 50*kib)))
-	c.point()
+	after := c.point()
 	want = c.everything()
 	_, err = (&restore.Order{Kit: kit}).Find(ctx)
 	require.ErrorContains(t, err, "another cluster", "the old kit does not choose between the two")
+	_, err = (&restore.Order{Kit: kit, OffsiteSelection: at(after)}).Find(ctx)
+	require.ErrorContains(t, err, "a key of its own")
+	withOldKey := must((&restore.Order{Kit: kit}).Archive(ctx))(t)
+	withOldKey.Folder = after.Folder
+	_, err = withOldKey.Point(ctx, archive.PointID(after.ID))
+	require.NotNil(t, archive.DamageOf(err), "the old kit decrypts nothing new")
+
 	third := toRestore(t, oneNode, c.destroy(), newest)
-	third.rootKeys = old.rootKeys
+	third.rootKeys, third.offsite = old.rootKeys, old.offsite
 	require.Equal(t, want, third.start().everything())
+	require.Zero(t, third.verifyAll(at(before)).Faults+third.verifyAll(at(after)).Faults, "a cluster reads the points of all its ancestors")
 }
 
 func TestOneThingComesBack(t *testing.T) {
@@ -155,6 +164,19 @@ func TestTagLeavesResourcesOut(t *testing.T) {
 	must(c.restoreOne(c.point(), "bucket", "cache", "", "copy"))(t)
 	require.Equal(t, c.objects("cache", ""), c.objects("copy", ""))
 
+	c.await("no warning", func(s *client.OffsiteStatus) bool { return s.Excluded == 1 && len(s.Dropped) == 0 })
+	must(c.s3.PutBucketTagging(ctx, &s3.PutBucketTaggingInput{Bucket: new("cache"), Tagging: tags}))(t)
+	c.point()
+	last := c.point()
+	c.await("a lasting warning", func(s *client.OffsiteStatus) bool {
+		return s.Newest.ID == last.ID && slices.Equal(s.Dropped, []string{"bucket cache"})
+	})
+	require.NoError(t, c.admin.ForgetOffsiteExclusions(ctx))
+	last = c.point()
+	c.await("its end", func(s *client.OffsiteStatus) bool {
+		return s.Newest.ID == last.ID && s.Excluded == 2 && len(s.Dropped) == 0
+	})
+
 	back := toRestore(t, oneNode, c.destroy(), at(without)).start()
 	require.Empty(t, must(back.s3.ListBuckets(ctx, nil))(t).Buckets)
 	require.Len(t, must(back.admin.ListVolumes(ctx))(t), 2)
@@ -170,6 +192,9 @@ func TestBandwidthIsLimited(t *testing.T) {
 	began := time.Now()
 	c.point()
 	require.Greater(t, time.Since(began), time.Second)
+	began = time.Now()
+	c.verifyAll(newest)
+	require.Greater(t, time.Since(began), time.Second)
 }
 
 // TestStoredPointsRestore keeps the promise that every release restores the points of earlier ones.
@@ -181,7 +206,11 @@ func TestStoredPointsRestore(t *testing.T) {
 		Want map[string]state
 	}
 	if name := os.Getenv("UPDATE_OFFSITE_FIXTURE"); name != "" {
-		c := newCluster(t, oneNode, inDir(t)).start()
+		old := newCluster(t, oneNode, inDir(t)).start()
+		c := toRestore(t, oneNode, old.destroy(), newest) // so that it has a backup key
+		c.offsite = old.offsite
+		c.offsite.Target = t.TempDir()
+		require.NoError(t, c.start().admin.AcceptRestore(t.Context()))
 		c.populate()
 		c.point()
 		c.put("photos", "small/0003", nil)
