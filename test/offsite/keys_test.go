@@ -25,8 +25,9 @@ func TestAMetadataRestoreKeepsTheNewKeys(t *testing.T) {
 	keys := must(node.OffsiteKeys(n))(t)
 	require.Len(t, keys.Backup, 1)
 	saved := offsite.Dir(t.TempDir())
-	eventually(t, func() error {
-		_, err := n.Backups().Take(ctx, func(o backup.Object) error { return saved.Put(ctx, "b/"+o.Name, o.Data) })
+	var taken *backup.Manifest
+	eventually(t, func() (err error) {
+		taken, err = n.Backups().Take(ctx, func(o backup.Object) error { return saved.Put(ctx, o.Name, o.Data) })
 		return err
 	})
 	c.stop()
@@ -35,7 +36,7 @@ func TestAMetadataRestoreKeepsTheNewKeys(t *testing.T) {
 	cfg.Dir, cfg.Name, cfg.Zone = local.FounderDir(c.dir), "a1", "a"
 	cfg.Disks = n.Disks()
 	require.NoError(t, errors.Join(os.RemoveAll(cfg.Dir+"/meta"), os.Remove(cfg.Dir+"/node.json")))
-	must(node.Restore(ctx, &cfg, must(backup.Open(ctx, saved, "b", keys.Cluster))(t), 0, node.Options{Machines: server.StateMachines()}))(t)
+	must(node.Restore(ctx, &cfg, must(backup.Open(ctx, saved, taken.ID, keys.Cluster))(t), 0, node.Options{Machines: server.StateMachines()}))(t)
 	again := c.start().cell.Live()[0]
 	require.Equal(t, n.SigningKey(), again.SigningKey())
 	require.Equal(t, keys, must(node.OffsiteKeys(again))(t))
