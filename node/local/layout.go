@@ -93,9 +93,9 @@ func settleLayout(dir string, want Layout) error {
 	case has != want:
 		what := fmt.Sprintf("%s has %d zones of %d nodes, not %d of %d", dir, has.Zones, has.Nodes, want.Zones, want.Nodes)
 		if has.Zones == want.Zones && has.Nodes == want.Nodes {
-			what = dir + " was created with different storage classes"
+			what = dir + " was created with different storage classes, and --archive and --one-zone are fixed at the first start"
 		}
-		return &store.Error{Op: "open dev cluster", Kind: store.KindConflict, Resource: what, Hint: "use " + has.flags() + ", or another --dir"}
+		return &store.Error{Op: "open dev cluster", Kind: store.KindConflict, Resource: what, Hint: "for a new cluster, choose another --dir; for this one, use " + has.flags() + " and no other layout flag"}
 	}
 	return nil
 }

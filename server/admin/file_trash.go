@@ -1,11 +1,13 @@
 package admin
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"time"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/fileapi/backup"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/store"
@@ -45,6 +47,14 @@ func (h fileHandler) changeFilesystem(r *http.Request, f *catalog.Filesystem, q 
 	return OK{true}, nil
 }
 
+func (h fileHandler) trashDays(ctx context.Context, f *catalog.Filesystem) (*int, error) {
+	trash, err := h.files.Rows(f).Trash(ctx, &machine.Removal{}, 1)
+	if err != nil {
+		return nil, err
+	}
+	return new(int(time.Duration(trash.Keep) * time.Millisecond / (24 * time.Hour))), nil
+}
+
 func (h fileHandler) filesystemTrash(r *http.Request, f *catalog.Filesystem) (any, error) {
 	all, err := h.files.Trash(r.Context(), f)
 	if err != nil {
@@ -53,6 +63,9 @@ func (h fileHandler) filesystemTrash(r *http.Request, f *catalog.Filesystem) (an
 	out := []client.TrashEntry{}
 	for i := range all {
 		x := &all[i]
+		if backup.IsStage(&x.Removal) {
+			continue
+		}
 		out = append(out, client.TrashEntry{Path: x.Path, Type: x.Attr.Type.String(), Bytes: x.Attr.Mapped, Removed: x.Removed.Std()})
 	}
 	return out, nil

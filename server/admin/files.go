@@ -141,6 +141,10 @@ func (h fileHandler) describeFilesystem(ctx context.Context, f *catalog.Filesyst
 	if x.Backup, err = backupOf(ctx, h.files.Files, f); err != nil {
 		return nil, err
 	}
+	x.TrashDays, err = h.trashDays(ctx, f)
+	if err != nil {
+		return nil, err
+	}
 	x.Lifecycle, err = lifecycleOf(ctx, h.files.Files, f)
 	return x, err
 }

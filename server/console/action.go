@@ -35,6 +35,7 @@ type action struct {
 // step is what an action does with one input.
 type step struct {
 	command string
+	caveat  string // how the command differs from run
 	// check, if set, finds out whether run can succeed, and changes nothing. undo is for a [chain].
 	check, run, undo func() error
 	timeout          time.Duration // actionTime if zero
@@ -92,7 +93,7 @@ func (v *visit) perform(a *action, values url.Values) {
 	s := a.plan(in)
 	f := &ui.Form{
 		Intro: a.intro, Fields: a.fields, Loss: a.loss, Confirm: typeable(a.name), Typed: values.Get("confirm"),
-		Submit: cmp.Or(a.submit, a.title), Back: a.back.URL, Command: s.command, Setup: v.setupFor(s.command),
+		Submit: cmp.Or(a.submit, a.title), Back: a.back.URL, Command: s.command, Setup: strings.TrimSpace(s.caveat + " " + v.setupFor(s.command)),
 	}
 	page := &ui.Page{Title: a.title, Trail: []ui.Link{a.back}, Body: ui.ActionForm(f)}
 	if values == nil {
@@ -153,7 +154,7 @@ func (v *visit) finish(a *action, s step, page *ui.Page) {
 	if len(notice.Text) > maxNotice {
 		notice.Text = "Done."
 	}
-	if len(notice.Command) > maxNotice || strings.Count(notice.Command, "\n") > 2 {
+	if s.caveat != "" || len(notice.Command) > maxNotice || strings.Count(notice.Command, "\n") > 2 {
 		notice.Command = ""
 	}
 	_ = v.console.cookies.Set(v.w, v.r, noticeCookie, notice, clustertime.Now().Add(time.Minute)) // the next page shows the change anyway

@@ -76,8 +76,15 @@ var (
 	ownAddress = regexp.MustCompile(`^cairn (join |(mount|volume map) .* --server )`)
 )
 
+// privately opens a subshell whose new files only their owner can read.
+const privately = "(umask 077; "
+
 // Command implements [ui.Viewer]: it points each line at this cluster. No argument has a line break; see [quote].
 func (v *visit) Command(text string) string {
+	if inner, ok := strings.CutPrefix(text, privately); ok {
+		inner = v.Command(strings.TrimSuffix(inner, ")"))
+		return when(inner != "", privately+inner+")")
+	}
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {
 		program := awsProgram.FindString(line)

@@ -15,7 +15,7 @@ func showBackups(v *visit) (*ui.Page, error) {
 	return v.operationsPage([]any{backupVerdict(checks, "offsite"), backupVerdict(checks, "backup"), ui.Columns(
 		ui.Card{Title: "Off-site", Actions: []ui.Link{primary("Browse and restore", toPoints.URL)}, Body: []any{
 			ui.P("One setting copies the whole cluster to an S3 store or a directory every hour:"),
-			ui.Command("offsite: {target: s3://vault/cairn, endpoint: \"https://s3.example.com\"}"), ui.Muted("A restore needs the recovery kit:"), ui.Command("cairn offsite kit > kit.json"),
+			ui.Command("offsite: {target: s3://vault/cairn, endpoint: \"https://s3.example.com\"}"), ui.Muted("A restore needs the recovery kit:"), ui.Command(privately + "cairn offsite kit > kit.json)"),
 		}},
 		ui.Card{Title: "Metadata", Body: []any{
 			ui.P("With a backup of the metadata and the cluster key, the data on the disks can be read even if all metadata is lost."),

@@ -23,6 +23,13 @@ var settingsActions = []string{
 func showBucketSettings(v *visit) (*ui.Page, error) {
 	bucket := v.part("bucket")
 	at := bucketURL(bucket)
+	filesystem, err := v.filesystemBehind()
+	if err != nil {
+		return nil, err
+	}
+	if filesystem != "" {
+		return v.exposedSettings(filesystem), nil
+	}
 	status, err := v.versioningOf(bucket)
 	if hasCode(err, "NoSuchBucket") {
 		return nil, err
@@ -161,6 +168,9 @@ const scanTime = 5 * time.Second
 
 func showBucketUsage(v *visit) (*ui.Page, error) {
 	bucket := v.part("bucket")
+	if v.isExposed(bucket) {
+		return nil, redirect(v.toBucketSettings().URL)
+	}
 	var order []string
 	sums, cursor := map[string]*[4]client.ObjectCount{}, ""
 	for began := time.Now(); ; {

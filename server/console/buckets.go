@@ -81,6 +81,9 @@ func (v *visit) bucketSizes(buckets []types.Bucket) [][2]any {
 	lanes.SetLimit(bulkLanes)
 	for i, b := range buckets {
 		sizes[i] = [2]any{"Unknown", "Unknown"}
+		if v.isExposed(*b.Name) {
+			sizes[i] = [2]any{"In a filesystem", nil}
+		}
 		if !v.Offers(bucketURL(*b.Name) + "/usage") {
 			continue
 		}
@@ -89,8 +92,6 @@ func (v *visit) bucketSizes(buckets []types.Bucket) [][2]any {
 			if err == nil {
 				bound := when(size.Partial, "at least ")
 				sizes[i] = [2]any{bound + ui.Bytes(size.Bytes), bound + ui.Count(size.Objects)}
-			} else if statusOf(err) == http.StatusBadRequest {
-				sizes[i] = [2]any{"In a filesystem", nil}
 			}
 			return nil
 		})
@@ -162,7 +163,8 @@ func createBucket(v *visit) (*action, error) {
 
 func deleteBucket(v *visit) (*action, error) {
 	name := v.part("bucket")
-	return &action{
+	filesystem, err := v.filesystemBehind()
+	a := &action{
 		title: "Delete the bucket", back: v.toBucketSettings(), name: name,
 		intro: ui.P("Only an empty bucket can be deleted. ", link("Delete its objects", href(bucketURL(name)+"/folder/delete", "versions", "on")), " first."),
 		loss:  "Its policy, lifecycle rules and other settings are lost, and any account can then take its name.",
@@ -170,7 +172,12 @@ func deleteBucket(v *visit) (*action, error) {
 			command: sh("aws s3api delete-bucket", flag("--bucket", name)), done: "Deleted the bucket " + name + ".", next: to("/buckets"),
 			run: func() error { return failure(v.S3.DeleteBucket(v.ctx, &s3.DeleteBucketInput{Bucket: &name})) },
 		}),
-	}, nil
+	}
+	if filesystem != "" {
+		a.intro = ui.P("The bucket is a directory of " + filesystem + ". All its files stay there, so do not empty it.")
+		a.loss = "S3 clients lose their access to the files, and any account can then take the bucket’s name."
+	}
+	return a, err
 }
 
 // bucketPage returns one of the tabs of the route's bucket.

@@ -40,6 +40,9 @@ type bulk struct {
 	resume   string // how to finish after a failure
 
 	check, change func(entry) error
+	// If they are set, prepare begins each submission, and checkTotal ends its checks.
+	prepare    func() error
+	checkTotal func(*demand) error
 }
 
 // position is how far a [bulk] is.
@@ -48,6 +51,7 @@ type position struct {
 	Key                    int    // the index in keys
 	Next, Version          string // the markers of its listing
 	Checked, Done, Skipped int64
+	Demand                 demand
 	Input                  string // the digest of the form for which the checks hold
 }
 
@@ -85,15 +89,32 @@ func (b bulk) step(in *input, command string) step {
 }
 
 func (b bulk) advance(at *position) (finished bool, err error) {
+	if b.prepare != nil {
+		if err := b.prepare(); err != nil {
+			return false, err
+		}
+	}
 	if !at.Changing {
 		finished, err = b.pass(at, b.check, &at.Checked, checkBatch)
-		if !finished {
+		if err == nil && b.checkTotal != nil {
+			err = b.checkTotal(&at.Demand)
+		}
+		if err != nil || !finished {
 			return false, err
 		}
 		at.Changing = true
 		at.Key = 0
 	}
-	return b.pass(at, b.change, &at.Done, changeBatch)
+	return b.pass(at, b.changeOne, &at.Done, changeBatch)
+}
+
+// changeOne adds the key to a failure, because S3's messages lack it.
+func (b bulk) changeOne(e entry) error {
+	err := b.change(e)
+	if err == nil || err == errSkipped {
+		return err
+	}
+	return remark{"The failure was at " + e.key + ".", err}
 }
 
 // pass calls do for the next objects, and counts those for which it succeeds.

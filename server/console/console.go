@@ -45,6 +45,7 @@ type Console struct {
 	mounts            backend.Mounts
 	restores          restores
 	analyzer          atomic.Pointer[analyzer.Analyzer]
+	inspector         atomic.Pointer[backend.Inspector]
 	audit             atomic.Pointer[audit.Recorder]
 	link              atomic.Pointer[signInLink]
 }
@@ -85,6 +86,9 @@ func (c *Console) UseAWS(h http.Handler, url func(host string) string) {
 
 // UseAnalyzer lets the console foresee denials.
 func (c *Console) UseAnalyzer(a *analyzer.Analyzer) { c.analyzer.Store(a) }
+
+// UseInspector lets the console foresee other failures. Call it before UseAWS and UseMounts.
+func (c *Console) UseInspector(i *backend.Inspector) { c.inspector.Store(i) }
 
 // UseMounts gives the console the way into filesystems.
 func (c *Console) UseMounts(server backend.MountServer) { c.mounts.Use(server) }

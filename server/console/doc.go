@@ -12,7 +12,8 @@
 // anything; chain.go does that for several calls, and bulk.go for many objects.
 //
 // Each route says who is offered it (offers.go), and rendering leaves out the other links. For that
-// and for checks, permissions.go foresees IAM's decisions. It can only refuse, never permit.
+// and for checks, permissions.go foresees IAM's decisions, and [backend.Inspector] quotas and other
+// obstacles. They can only refuse, never permit.
 //
 // browser.go is the file browser of buckets and filesystems. A request opens a filesystem as a mount
 // of the user's, and closes it before it ends.

@@ -126,8 +126,8 @@ func copyFiles(v *visit, s selection) (*action, error) {
 	_, folder := inSnapshot(s.folder)
 	intro := ui.P("Copies keep their owners and permissions, and share the data of the originals. If a name is taken there, nothing is copied.")
 	return &action{title: "Copy", intro: intro, fields: []ui.Field{folderField(folder)}, plan: func(in *input) step {
-		whole := v.eachFile(s, s.moved(in), "Copied", v.fileCopy)
-		return whole.needing(func() error { return v.checkClonable(s) })
+		r := s.moved(in)
+		return v.eachFile(s, r, "Copied", v.fileCopy).needing(func() error { return v.checkCopies(s, r.to) })
 	}}, nil
 }
 
@@ -179,13 +179,32 @@ func (v *visit) fileCopy(from, to string) step {
 	}}
 }
 
-func (v *visit) checkClonable(s selection) error {
+// clonable returns the names at and below the selection, if the user can copy them.
+func (v *visit) clonable(s selection) ([]backend.Name, error) {
 	m, err := v.mount()
+	if err != nil {
+		return nil, err
+	}
+	if m.Squash || m.ReadOnly {
+		return nil, &refusal{http.StatusForbidden, "Copies keep their owners, so they need " + efs + "ClientWrite and " + efs + "ClientRootAccess."}
+	}
+	return v.walkFiles(s.keys(), maxNames, errTooManyNames)
+}
+
+// checkCopies returns an error unless the user can copy the selection, and it fits into a folder.
+func (v *visit) checkCopies(s selection, folder string) error {
+	names, err := v.clonable(s)
 	if err != nil {
 		return err
 	}
-	if m.Squash || m.ReadOnly {
-		return &refusal{http.StatusForbidden, "Copies keep their owners, so they need " + efs + "ClientWrite and " + efs + "ClientRootAccess."}
+	need := demand{BriefItems: 1} // the directory in which a copy is built
+	counted := map[machine.Ino]bool{}
+	for _, n := range names {
+		if !counted[n.Ino] {
+			need.add(demand{Bytes: int64(n.Mapped), Items: 1})
+		}
+		counted[n.Ino] = true
 	}
-	return failure(v.walkFiles(s.keys(), maxNames, errTooManyNames))
+	room, err := v.inspector().RoomInDirectory(v.ctx, v.part("fs"), machine.Root, folder)
+	return cmp.Or(err, need.checkAgainst(room))
 }

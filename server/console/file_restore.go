@@ -29,7 +29,13 @@ func restoreFromSnapshot(v *visit, s selection) (*action, error) {
 			steps = append(steps, r.step(from, when(in.text("where") == "beside", "/"+from+"."+snapshot)))
 		}
 		_, folder := inSnapshot(s.folder)
-		whole := chain(steps...).needing(func() error { return v.checkClonable(s) })
+		whole := chain(steps...).needing(func() error {
+			if in.text("where") == "beside" {
+				return v.checkCopies(s, folder)
+			}
+			return failure(v.clonable(s))
+		})
+		whole.command = strings.ReplaceAll(whole.command, " &&\n", "\n") // a command fails if it skips a name
 		whole.summary = r.summary
 		whole.next = to(v.toFolderOf(folder).URL)
 		whole.timeout = treeTime

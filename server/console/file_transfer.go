@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"context"
 	"crypto/rand"
 	"fmt"
 	"io"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/server/console/backend"
 )
 
@@ -98,6 +100,11 @@ func (v *visit) beginUpload(u backend.Upload) (err error) {
 			_ = u.Abort(v.ctx) // the first error matters
 		}
 	}()
+	if v.r.Method != http.MethodPut { // only a large file is worth a listing
+		ctx, cancel := context.WithTimeout(v.ctx, scanTime)
+		_ = u.RemoveExpired(ctx, clustertime.Now()) // the upload does not depend on it
+		cancel()
+	}
 	err = u.Begin(v.ctx)
 	if err != nil || v.r.Method != http.MethodPut {
 		return err

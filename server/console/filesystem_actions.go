@@ -60,7 +60,7 @@ func changeFilesystem(v *visit) (*action, error) {
 		}
 		return &action{title: "Settings", submit: "Save", fields: []ui.Field{
 			filled(needed("throughput", "Throughput", "elastic has no limit. A number is a limit in MiB/s."), throughputOf(f), "elastic", "bursting"),
-			line("trash", "Days that the trash keeps removed files", "0 turns it off. Leave it empty for no change."),
+			line("trash", "Days that the trash keeps removed files", "Now: "+trashState(f)+". 0 turns it off. Leave it empty for no change."),
 			daily,
 		}, plan: func(in *input) step {
 			wanted := cmp.Or(in.exact("daily"), "off")
@@ -131,9 +131,21 @@ func deleteFilesystemSnapshot(v *visit) (*action, error) {
 func restoreFile(v *visit) (*action, error) {
 	req := client.RestoreFileRequest{Path: v.query("path")}
 	return v.onFilesystem("/trash", func(f *client.Filesystem) *action {
-		return &action{title: "Restore from the trash", submit: "Restore", intro: ui.P(ui.Code(req.Path), " returns to its place, as it was just before its removal began."), plan: fixed(step{
-			command: sh("cairn fs restore", f.Name, req.Path), done: "Restored " + req.Path + ".", run: func() error { return unlessUncertain(v.Admin.RestoreFile(v.ctx, f.ID, req)) },
-		})}
+		return &action{
+			title: "Restore from the trash", submit: "Restore", intro: ui.P(ui.Code(req.Path), " returns as it was just before its removal began. Nothing is replaced."),
+			fields: []ui.Field{line("to", "To another path", "A new name in an existing folder. Leave it empty for the old place.")},
+			plan: func(in *input) step {
+				req.To = when(in.text("to") != "", path.Join("/", in.text("to")))
+				at := cmp.Or(req.To, req.Path)
+				return step{command: sh("cairn fs restore", f.Name, req.Path, flag("--to", req.To)), done: "Restored " + at + ".", run: func() error {
+					err := unlessUncertain(v.Admin.RestoreFile(v.ctx, f.ID, req))
+					if client.IsKind(err, client.KindExists) {
+						return conflict("%s already exists. Enter another path, or rename what is there.", at)
+					}
+					return err
+				}}
+			},
+		}
 	})
 }
 

@@ -90,7 +90,7 @@ func showFilesystem(v *visit) (*ui.Page, error) {
 		details := ui.Card{Title: "Details", Body: ui.Facts(
 			"State", badge(f.State), "ID", ui.Code(f.ID), "Account", f.Account, "Size", ui.Bytes(f.Bytes)+when(v.operator, " in "+ui.Counted(f.Inodes, "inode")),
 			"Throughput", throughputOf(f), "Encryption", cmp.Or(f.Key, "None"), "Created", f.Created,
-			"Daily snapshots", daily, "Replication", replication,
+			"Daily snapshots", daily, "Trash", trashState(f), "Replication", replication,
 		)}
 		cards := []card{v.chartsOf(f.Account, "AWS/EFS", "FileSystemId", f.ID, resourceChart{"Throughput", bytesPerSecond, "DataReadIOBytes", "DataWriteIOBytes"})}
 		if v.operator {
@@ -99,6 +99,16 @@ func showFilesystem(v *visit) (*ui.Page, error) {
 		page.Body = []any{ui.Columns(details, ui.Card{Title: "Mount", Body: v.mountLines(f)}), v.cards(cards...)}
 		return nil
 	})
+}
+
+func trashState(f *client.Filesystem) string {
+	switch {
+	case f.TrashDays == nil:
+		return "Unknown"
+	case *f.TrashDays == 0:
+		return "Off"
+	}
+	return "Keeps removed files for " + ui.Counted(*f.TrashDays, "day")
 }
 
 // throughputOf returns the limit as `cairn fs modify` takes it.
@@ -195,14 +205,14 @@ func showFilesystemSnapshots(v *visit) (*ui.Page, error) {
 func showTrash(v *visit) (*ui.Page, error) {
 	return v.filesystemPage(func(f *client.Filesystem, page *ui.Page) error {
 		all, err := v.Admin.ListTrash(v.ctx, f.ID)
-		table := ui.NewTable(empty("The trash is empty. It keeps removed files only if an operator has turned it on.", link("Settings", filesystemURL(f)+"/settings")), "Path", ">Size", "Removed", "")
+		table := ui.NewTable(empty("The trash is empty.", link("Settings", filesystemURL(f)+"/settings")), "Path", ">Size", "Removed", "")
 		slices.SortStableFunc(all, func(a, b client.TrashEntry) int { return b.Removed.Compare(a.Removed) })
 		shown, body := rows(v, table, all, func(e client.TrashEntry) string { return e.Path })
 		for _, e := range shown {
 			table.Add(e.Path, ui.Bytes(e.Bytes), e.Removed, buttons(e.Path, link("Restore", href(filesystemURL(f)+"/trash/restore", "path", e.Path))))
 		}
 		page.Actions = when(len(all) > 0, []ui.Link{danger("Empty the trash", filesystemURL(f)+"/trash/empty")})
-		page.Body = ui.Card{Body: body}
+		page.Body = ui.Card{Body: []any{ui.Facts("Trash", trashState(f)), body}}
 		return err
 	})
 }

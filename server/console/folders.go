@@ -35,14 +35,18 @@ func deleteFolder(v *visit) (*action, error) {
 	}
 	folder := strings.TrimSuffix(prefix, "/")
 	_, name := v.trailTo(folder)
+	warning, err := v.deletionWarning()
+	if err != nil {
+		return nil, err
+	}
+	fields := []ui.Field{positionField}
+	if !v.isExposed(bucket) {
+		fields = append(fields, toggle("versions", "Also delete all versions, permanently", "Nothing can be restored then.", v.query("versions") != ""))
+	}
 	where := "s3://" + bucket + "/" + prefix
 	return &action{
 		title: cmp.Or(when(prefix == "", "Empty the bucket"), "Delete the folder"), back: v.toFolderOf(prefix), name: cmp.Or(when(prefix == "", bucket), name),
-		loss: "Every object below " + where + " is deleted. Only versions that the bucket keeps can be restored.",
-		fields: []ui.Field{
-			toggle("versions", "Also delete all versions, permanently", "Nothing can be restored then.", v.query("versions") != ""),
-			positionField,
-		},
+		loss: "Every object below " + where + " is deleted." + warning, fields: fields,
 		plan: func(in *input) step {
 			all := in.on("versions")
 			command := sh("aws s3 rm --recursive", where)

@@ -76,7 +76,7 @@ func showObject(v *visit) (*ui.Page, error) {
 	page.Actions = o.actions(head)
 	cards := v.cards(
 		card{title: "Preview", load: func() (any, error) { return o.preview(head) }},
-		card{title: "Tags", actions: buttons("tags", link("Edit", o.url("object/tags"))), load: o.showTags, hidden: o.needs("s3:GetObjectTagging") != nil},
+		card{title: "Tags", actions: buttons("tags", link("Edit", o.url("object/tags"))), load: o.showTags, hidden: v.isExposed(o.bucket) || o.needs("s3:GetObjectTagging") != nil},
 		history,
 	)
 	page.Body = []any{
@@ -113,6 +113,9 @@ func (o object) actions(h *s3.HeadObjectOutput) (all []ui.Link) {
 
 // protection shows the object's locks. HEAD leaves out those that the user may not read.
 func (o object) protection(h *s3.HeadObjectOutput) any {
+	if b, err := o.inspect(o.bucket); err == nil && !b.Lockable {
+		return nil
+	}
 	retention := ui.Muted(hiddenSetting)
 	hold := ui.Muted(hiddenSetting)
 	if h.ObjectLockRetainUntilDate != nil {

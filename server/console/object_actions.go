@@ -62,7 +62,8 @@ func shareObject(v *visit) (*action, error) {
 
 func deleteObject(v *visit) (*action, error) {
 	o := v.object()
-	a := &action{title: "Delete the object", back: o.back(), name: o.name(), loss: "The object " + o.key + " is deleted. It can be restored only if the bucket keeps versions."}
+	warning, err := v.deletionWarning()
+	a := &action{title: "Delete the object", back: o.back(), name: o.name(), loss: "The object " + o.key + " is deleted." + warning}
 	s := step{command: sh("aws s3api delete-object", o.flags()), run: o.delete, done: "Deleted " + o.name() + ".", next: to(v.toFolderOf(o.key).URL)}
 	if o.version != "" {
 		a.title, a.back, a.loss = "Delete the version", o.at("").back(), "The version "+o.version+" of "+o.key+" is deleted permanently."
@@ -74,7 +75,7 @@ func deleteObject(v *visit) (*action, error) {
 		}
 	}
 	a.plan = fixed(s)
-	return a, nil
+	return a, err
 }
 
 func restoreVersion(v *visit) (*action, error) {
@@ -87,7 +88,7 @@ func restoreVersion(v *visit) (*action, error) {
 		title: "Restore the version", back: o.at("").back(),
 		intro: ui.P("A copy of the version from ", head.LastModified, " becomes the current one. All other versions stay."),
 		plan: fixed(step{
-			command: sh("aws s3api copy-object", o.at("").flags(), "--copy-source", o.bucket+"/"+o.key+"?versionId="+o.version, flag("--storage-class", head.StorageClass), flag("--ssekms-key-id", aws.ToString(head.SSEKMSKeyId)), when(head.SSEKMSKeyId != nil, flag("--server-side-encryption", head.ServerSideEncryption))),
+			command: o.copyCommand(o.at(""), head, true),
 			done:    "Restored the version " + o.version + ".",
 			timeout: bulkTime, run: func() error { return failure(o.copyTo(o.at(""), head, true)) },
 		}),

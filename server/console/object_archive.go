@@ -41,16 +41,28 @@ func archiveState(h *s3.HeadObjectOutput) string {
 	return "The object is archived. Restore it to read, copy or move it."
 }
 
-func (o object) checkReadable(e entry) error {
-	err := o.needs("s3:GetObject")
-	if err != nil || !e.mayBeArchived() {
-		return err
+// checkReadable returns the object's attributes, or the reason why its bytes cannot be read.
+func (o object) checkReadable() (*s3.HeadObjectOutput, error) {
+	if err := o.needs("s3:GetObject"); err != nil {
+		return nil, err
 	}
 	h, err := o.head()
-	if err == nil && needsRestore(h) {
-		return conflict("%s is archived. Restore it from the archive first, and wait until that is done.", o.key)
+	switch {
+	case err == nil && needsRestore(h):
+		return nil, conflict("%s is archived. Restore it from the archive first, and wait until that is done.", o.key)
+	case err == nil && h.SSEKMSKeyId == nil:
+		return h, nil
 	}
-	return err
+	// A response to HEAD has no message, and does not show that the KMS key works.
+	out, reason := o.S3.GetObject(o.ctx, &s3.GetObjectInput{Bucket: &o.bucket, Key: &o.key, Range: aws.String("bytes=0-0")})
+	if reason == nil {
+		out.Body.Close()
+	}
+	err = cmp.Or(unless(reason, "InvalidRange"), err) // an empty object has no range
+	if err != nil {
+		return nil, remark{o.key + " cannot be read, so leave it out of the selection.", o.readFailure(err)}
+	}
+	return h, nil
 }
 
 func unarchiveFields() []ui.Field {

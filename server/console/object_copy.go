@@ -14,7 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
-	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/server/console/backend"
 )
 
 const (
@@ -38,115 +38,80 @@ type relocation struct {
 	move     bool
 	taken    string // "stop", "skip" or "replace"
 
-	toFilesystem   func() bool // the destination is an exposed directory
-	fromFilesystem func() bool // so is the source
-	noRename       atomic.Bool // the bucket has no atomic rename
+	source, destination backend.Bucket
+	parents             sync.Map     // the folders that checkPath has seen
+	noRename            atomic.Bool  // the bucket has no atomic rename
+	copying             sync.RWMutex // held exclusively by a copy that needs all the free quota
+
+	mu     sync.Mutex // guards demand while objects are checked
+	demand demand
 }
 
 func (r *relocation) ends(e entry) (from, to object) {
 	return r.objectOf(e), object{r.visit, r.bucket, r.of(e.key), ""}
 }
 
-// command spells out the conditions, because `aws s3 cp` and `mv` overwrite.
+// command spells out the conditions, because `aws s3 cp` and `mv` overwrite. It is "" if there is none.
 func (r *relocation) command(key string) string {
 	from, to := r.ends(entry{key: key})
-	plain := sh("aws s3 "+cmp.Or(when(r.move, "mv"), "cp"), flag("--recursive", isFolder(key)), from.address(), to.address())
-	switch {
-	case r.taken == "replace":
-		return plain
-	case isFolder(key):
-		count := sh("taken=$(aws s3api list-objects-v2", flag("--bucket", to.bucket), flag("--prefix", to.key)) + " --no-paginate --query KeyCount --output text)"
-		return script(count, `if [ "$taken" != 0 ]; then echo 'The destination must be a new folder.'; else`, plain+"; fi")
+	if !isFolder(key) {
+		head, err := from.head()
+		if err != nil {
+			return ""
+		}
+		command := from.copyCommand(to, head, r.taken == "replace")
+		return allOf(command, when(r.move && command != "", sh("aws s3 rm", from.address())))
 	}
-	return sh("aws s3api copy-object", to.flags(), "--copy-source", from.bucket+"/"+from.key, "--if-none-match", "*") + when(r.move, " &&\n"+sh("aws s3 rm", from.address()))
+	plain := sh("aws s3 "+cmp.Or(when(r.move, "mv"), "cp"), "--recursive", from.address(), to.address())
+	if r.taken == "replace" {
+		return plain
+	}
+	count := sh("taken=$(aws s3api list-objects-v2", flag("--bucket", to.bucket), flag("--prefix", to.key)) + " --no-paginate --query KeyCount --output text)"
+	return script(count, `if [ "$taken" != 0 ]; then echo 'The destination must be a new folder.'; else`, plain+"; fi")
+}
+
+// copyCommand is [object.copyTo] for the AWS CLI, or "" if one request cannot do it.
+func (o object) copyCommand(to object, head *s3.HeadObjectOutput, replace bool) string {
+	if aws.ToInt64(head.ContentLength) > maxCopy {
+		return ""
+	}
+	return sh("aws s3api copy-object", to.flags(), "--copy-source", o.bucket+"/"+o.key+when(o.version != "", "?versionId="+o.version),
+		flag("--if-none-match", when(!replace, "*")), flag("--storage-class", head.StorageClass),
+		flag("--server-side-encryption", when(head.SSEKMSKeyId != nil, head.ServerSideEncryption)), flag("--ssekms-key-id", aws.ToString(head.SSEKMSKeyId)),
+		flag("--website-redirect-location", aws.ToString(head.WebsiteRedirectLocation)))
+}
+
+// resumption says how to finish after an interruption.
+func (r *relocation) resumption() string {
+	switch {
+	case r.from == r.selected.folder:
+		return "submit again and skip the names that are taken."
+	case isFolder(r.from):
+		return "open " + r.from + ", select all, move it to " + r.to + ", and skip the names that are taken."
+	}
+	return "look whether " + r.to + " exists, and otherwise submit again."
 }
 
 func (r *relocation) step(in *input, verb string) step {
-	r.toFilesystem = r.isExposed(r.bucket)
-	r.fromFilesystem = r.isExposed(r.part("bucket"))
-	resume := "Nothing is lost. To finish, submit again and skip the names that are taken."
-	if r.from != r.selected.folder { // a rename
-		resume = "Nothing is lost." + when(isFolder(r.from), " To finish, open "+r.from+", select all, and move it to "+r.to+".")
-	}
-	return bulk{
-		visit: r.visit, keys: r.selected.keys(), copies: true, verb: verb, check: r.check, change: r.change,
-		skipping: "for which the name was taken", resume: resume,
+	s := bulk{
+		visit: r.visit, keys: r.selected.keys(), copies: true, verb: verb, check: r.check, checkTotal: r.checkQuota, change: r.change,
+		skipping: "for which the name was taken", resume: "Nothing is lost. To finish, " + r.resumption(), prepare: r.inspectBuckets,
 	}.step(in, r.selected.commands(r.command))
-}
-
-// isExposed returns a function that reports whether a bucket is known to be a directory of a filesystem.
-func (r *relocation) isExposed(bucket string) func() bool {
-	return sync.OnceValue(func() bool { return statusOf(failure(r.Admin.BucketSize(r.ctx, bucket))) == http.StatusBadRequest })
+	if slices.ContainsFunc(r.selected.names, isFolder) {
+		s.caveat = "Unlike the button, the command drops the KMS keys and storage classes of objects in folders, and may drop their tags and metadata."
+	}
+	return s
 }
 
 // isMarker reports whether an object only stands for its folder.
 func (e entry) isMarker() bool { return isFolder(e.key) && e.size == 0 }
-
-func (r *relocation) check(e entry) error {
-	from, to := r.ends(e)
-	switch {
-	case from.bucket == to.bucket && r.selected.contains(to.key):
-		return errOntoItself
-	case r.move && r.fromFilesystem() && r.toFilesystem():
-		return conflict("Moving %s through S3 would lose its owner, mode and links. Move it on the filesystem's page, or on a mount.", from.key)
-	case len(to.key) > maxKey:
-		return invalid("The new key of %s would have more than %d bytes.", from.key, maxKey)
-	}
-	err := cmp.Or(from.checkReadable(e), to.needs("s3:PutObject"))
-	if err == nil && r.move {
-		err = cmp.Or(from.needs("s3:DeleteObject"), to.needs("s3:GetObject"))
-	}
-	if err != nil {
-		return err
-	}
-	found, err := to.find()
-	switch {
-	case err != nil || e.isMarker():
-		return err
-	case len(found) > 0 && r.taken == "stop":
-		return exists(to.address())
-	}
-	return r.checkCopy(from, to)
-}
-
-// checkCopy finds the obstacles that depend on the object's attributes.
-func (r *relocation) checkCopy(from, to object) error {
-	head, err := from.head()
-	if err != nil {
-		return remark{from.key + " cannot be read.", err}
-	}
-	tagged := aws.ToInt32(head.TagCount) > 0
-	plain := !tagged && head.SSEKMSKeyId == nil && className(string(head.StorageClass)) == "Standard" && isPath(to.key)
-	switch {
-	case r.move && locked(head):
-		return conflict("%s is under retention or a legal hold, which would not move with it. Copy it instead.", from.key)
-	case !plain && r.toFilesystem():
-		return conflict("The destination is a directory of a filesystem. It cannot take %s, which has tags, a class, a KMS key, or a key that is not a path.", from.key)
-	}
-	if tagged {
-		err = to.needs("s3:PutObjectTagging")
-	}
-	if aws.ToInt64(head.ContentLength) > maxCopy {
-		err = cmp.Or(err, from.needs("s3:GetObjectTagging"))
-	}
-	if key := head.SSEKMSKeyId; key != nil {
-		err = cmp.Or(err, r.foresee("kms:Decrypt", *key), r.foresee("kms:GenerateDataKey", *key))
-	}
-	return err
-}
-
-func isPath(key string) bool {
-	return !slices.ContainsFunc(strings.Split(key, "/"), func(name string) bool {
-		return name == "" || name == "." || name == ".." || len(name) > machine.MaxName
-	})
-}
 
 func (r *relocation) change(e entry) error {
 	from, to := r.ends(e)
 	if from.bucket == to.bucket && r.selected.contains(to.key) { // it is newer than the check
 		return errOntoItself
 	}
-	err := r.relocate(e, from, to)
+	err := r.relocateWithinQuota(e, from, to)
 	if !hasCode(err, "PreconditionFailed") {
 		return err
 	}
@@ -160,6 +125,19 @@ func (r *relocation) change(e entry) error {
 		return errSkipped
 	}
 	return exists(to.address())
+}
+
+// relocateWithinQuota tries again alone if the copies in progress have taken the quota.
+func (r *relocation) relocateWithinQuota(e entry, from, to object) error {
+	r.copying.RLock()
+	err := r.relocate(e, from, to)
+	r.copying.RUnlock()
+	if !hasCode(err, "QuotaExceeded") {
+		return err
+	}
+	r.copying.Lock()
+	defer r.copying.Unlock()
+	return r.relocate(e, from, to)
 }
 
 func (r *relocation) relocate(e entry, from, to object) error {

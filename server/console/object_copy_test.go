@@ -48,6 +48,15 @@ func (s *scriptedS3) move(t *testing.T) error {
 	return (&relocation{visit: v, bucket: "dest", move: true, taken: "stop"}).change(entry{key: "key"})
 }
 
+func TestMoveRetriesAtTheQuota(t *testing.T) {
+	s := &scriptedS3{size: 1, failing: "PUT /dest/key"}
+	s.fault = func(w http.ResponseWriter, _ *http.Request) {
+		s.failing = ""
+		http.Error(w, "<Error><Code>QuotaExceeded</Code></Error>", http.StatusForbidden)
+	}
+	require.NoError(t, s.move(t))
+}
+
 func TestMoveDeletesOnlyAfterAConfirmedCopy(t *testing.T) {
 	respond := func(status int, body string) http.HandlerFunc {
 		return func(w http.ResponseWriter, _ *http.Request) {

@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"net/http"
 	"strings"
 	"sync"
 
@@ -20,11 +21,12 @@ func deleteObjects(v *visit, s selection) (*action, error) {
 	command := s.commands(func(key string) string {
 		return sh("aws s3 rm", flag("--recursive", isFolder(key)), v.objectOf(entry{key: key}).address())
 	})
+	warning, err := v.deletionWarning()
 	return &action{
 		title: "Delete", fields: []ui.Field{positionField},
-		loss: "The selected objects are deleted, and all objects below the selected folders. Only versions that the bucket keeps can be restored.",
+		loss: "The selected objects are deleted, and all objects below the selected folders." + warning,
 		plan: func(in *input) step { return v.deletion(s.keys(), false).step(in, command) },
-	}, nil
+	}, err
 }
 
 // deletion sends a request for each object, because the XML of DeleteObjects cannot carry every key.
@@ -71,7 +73,8 @@ func (v *visit) relocationForm(title string, s selection) *action {
 		taken.Options = append(taken.Options, option("replace", "Replace the object that is there"))
 	}
 	return &action{
-		title: title, intro: ui.P(kept, " Without a KMS key they are encrypted as their new bucket says, and in an exposed filesystem not at all."),
+		title: title, intro: ui.P(kept, " Without a KMS key they are encrypted as their new bucket says, and in an exposed filesystem not at all.",
+			when(move && v.isExposed(v.part("bucket")), " The originals are files of a filesystem, and disappear from its mounts too.")),
 		fields: []ui.Field{filled(needed("bucket", "To the bucket", ""), v.part("bucket"), v.bucketNames()...), folderField(s.folder), taken, positionField},
 		plan: func(in *input) step {
 			bucket := strings.Trim(strings.TrimPrefix(in.required("bucket"), "s3://"), "/")
@@ -92,7 +95,13 @@ func renameObjects(v *visit, s selection) (*action, error) {
 		r := &relocation{visit: v, selected: s, bucket: v.part("bucket"), renaming: s.renamed(in), move: true, taken: "stop"}
 		whole := r.step(in, "Renamed")
 		if in.exact("position") == "" && isFolder(r.to) && r.from != r.to {
-			whole.check = func() error { return v.checkNoFolder(r.to) }
+			whole.check = func() error {
+				err := v.checkNoFolder(r.to)
+				if statusOf(err) == http.StatusConflict {
+					return conflict("%v To merge the folders, or to finish an interrupted rename, %s", err, r.resumption())
+				}
+				return err
+			}
 		}
 		return whole
 	}}, err

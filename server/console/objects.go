@@ -150,7 +150,7 @@ func listObjects(v *visit) (*ui.Page, error) {
 }
 
 func (v *visit) mayListVersions(prefix string) bool {
-	return v.may("s3:ListBucketVersions", bucketARN(v.part("bucket")), "s3:prefix="+prefix)
+	return !v.isExposed(v.part("bucket")) && v.may("s3:ListBucketVersions", bucketARN(v.part("bucket")), "s3:prefix="+prefix)
 }
 
 // listOwnFolders is the page of a folder whose listing was denied, if the user may list others below it.

@@ -39,7 +39,7 @@ func showOverview(v *visit) (*ui.Page, error) {
 		verdictOf(status),
 		ui.Card{Title: "Zones, nodes and disks", Actions: []ui.Link{link("What if one fails?", "/what-if")}, Body: []any{
 			ui.Map{Zones: status.Zones, URL: func(kind, name string) string { return when(kind == "node", under("/nodes", name)) }},
-			ui.Facts("Data", ui.Prose(status.Data.Margin), "Metadata", ui.Prose(status.Metadata.Margin), "Repair", repairProgress(status)),
+			ui.Facts("Repair", repairProgress(status)),
 		}},
 		problemCard("Problems", status.Problems),
 		overviewStats(status, when(noHistory == nil, history)),

@@ -106,12 +106,28 @@ func (v *visit) could(action string) bool {
 	if p == nil {
 		return true
 	}
+	applies := func(s policy.Outline) bool {
+		return s.NotResource || slices.ContainsFunc(s.Resources, func(resource string) bool { return appliesTo(action, resource) })
+	}
 	for _, layer := range [][]iam.Source{p.Policies, p.Boundary, p.SessionPolicies} {
-		if layer != nil && statements(layer, policy.Allow, action) == nil {
+		if layer != nil && !slices.ContainsFunc(statements(layer, policy.Allow, action), applies) {
 			return false
 		}
 	}
 	return (p.Policies != nil || p.Issuer == nil) && !v.barred(action)
+}
+
+// appliesTo reports whether an action can be about a resource that matches a pattern.
+func appliesTo(action, resource string) bool {
+	service, _, _ := strings.Cut(action, ":")
+	arn := strings.SplitN(resource, ":", 6)
+	switch {
+	case len(arn) < 6, service == "backup": // its actions are about filesystems
+		return true
+	case action == "s3:ListAllMyBuckets":
+		return policy.Match(resource, bucketARN("*"))
+	}
+	return policy.Match(arn[2], service)
 }
 
 var policyVariable = regexp.MustCompile(`\$\{[^}]+\}`)

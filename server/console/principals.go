@@ -73,7 +73,7 @@ func showPrincipal(v *visit) (*ui.Page, error) {
 	case "User":
 		cards = append(cards,
 			card{title: "Access keys", actions: []ui.Link{link("Create a key", at+"/keys/new")}, load: p.showKeys},
-			card{title: "Groups", actions: []ui.Link{link("Add to a group", at+"/groups/join")}, load: p.showGroups})
+			card{title: "Groups", actions: []ui.Link{p.toJoin()}, load: p.showGroups})
 	case "Group":
 		cards = append(cards, card{title: "Members", load: func() (any, error) {
 			members := ui.NewTable("None. Add a user to the group on that user’s page.", "User")
@@ -92,6 +92,19 @@ func showPrincipal(v *visit) (*ui.Page, error) {
 		Actions: append(when(p.kind != "Group", []ui.Link{link("Test its access", href("/explain", "as", e.Arn))}), danger("Delete", at+"/delete")),
 		Body:    []any{ui.Facts("ARN", ui.Code(e.Arn), "Created", e.CreateDate), v.cards(cards...)},
 	}, nil
+}
+
+// toJoin links to the next step of adding the user to a group.
+func (p principal) toJoin() ui.Link {
+	join := link("Add to a group", p.link().URL+"/groups/join")
+	if !p.Offers(join.URL) {
+		return join
+	}
+	found, err := p.iam("ListGroups", backend.Params{"MaxItems": "1"})
+	if err == nil && len(found.Groups) == 0 {
+		return link("Create a group", "/new/group")
+	}
+	return join
 }
 
 // policies returns the principal's attached and inline policies.

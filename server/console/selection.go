@@ -84,13 +84,13 @@ func onSelection(build func(*visit, selection) (*action, error)) func(*visit) (*
 	}
 }
 
-// commands returns a script with a command for each key.
+// commands returns a script with a command for each key, or "" if a key has none.
 func (s selection) commands(of func(key string) string) string {
 	var lines []string
 	for _, key := range s.keys() {
 		lines = append(lines, of(key))
 	}
-	return script(lines...)
+	return when(!slices.Contains(lines, ""), script(lines...))
 }
 
 // renaming is a change of keys: the prefix from becomes to.

@@ -158,14 +158,20 @@ func gatherObjects(v *visit, keys []string) (members []member, _ error) {
 			if len(members)+len(l.entries) > maxZipped {
 				return nil, errZipTooLarge
 			}
+			_, _, err = inLanes(l.entries, func(e entry) error {
+				if e.isMarker() {
+					return nil
+				}
+				return failure(v.objectOf(e).checkReadable())
+			})
+			if err != nil {
+				return nil, err
+			}
 			for _, e := range l.entries {
 				o := v.objectOf(e)
 				if e.isMarker() {
 					members = append(members, member{e.key, os.ModeDir | 0o755, e.modified, nil})
 					continue
-				}
-				if err := o.checkReadable(e); err != nil {
-					return nil, err
 				}
 				members = append(members, member{e.key, 0o644, e.modified, o.send})
 			}

@@ -75,6 +75,7 @@ func TestScreens(t *testing.T) {
 	for name, path := range map[string]string{
 		"awkward-keys": "/buckets/photos?prefix=awkward/&versions=on", "awkward-key": at("/buckets/photos/object", "key", "awkward/"+awkwardKeys[0]),
 		"image": "/buckets/photos/object?key=sunset.png", "public-bucket": "/buckets/website/settings", "role": "/access/roles/deploy", "group": "/access/groups/developers",
+		"exposed-settings": "/buckets/home-files/settings", "exposed-delete": "/buckets/home-files/delete",
 		"what-if-nothing": "/what-if", "what-if-loss": "/what-if?without=a&without=b&without=disk:5", "drain": "/operations?drain=a1",
 	} {
 		b.visit(name, path, wide, narrow)
@@ -236,6 +237,7 @@ func TestKillAZoneAndWatchItHeal(t *testing.T) {
 	b.awaitText("Missing shards")
 	b.await(`document.querySelector("#verdict").innerText.includes("Zone b is down.")`)
 	b.await(`document.querySelector(".zone.bad")?.innerText.includes("no report")`)
+	require.NotContains(t, b.text(), "Survives the loss", "only the headline says what a failure would do")
 	b.visit("degraded", "/", narrow, wide)
 	b.visit("degraded-buckets", "/buckets", narrow, wide)
 

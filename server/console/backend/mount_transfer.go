@@ -6,6 +6,8 @@ import (
 	"io"
 	"net/url"
 	"path"
+	"regexp"
+	"strings"
 	"syscall"
 	"time"
 
@@ -74,7 +76,8 @@ func (u Upload) find(ctx context.Context) (Name, error) {
 	return u.Mount.Find(ctx, above+u.name())
 }
 
-// Begin creates the temporary file, with the owner and permissions of the file that it will replace.
+// Begin creates the temporary file, with the owner, permissions and user attributes of the file that it
+// will replace.
 func (u Upload) Begin(ctx context.Context) error {
 	m := u.Mount
 	above, name := path.Split(u.Path)
@@ -105,11 +108,32 @@ func (u Upload) Begin(ctx context.Context) error {
 	switch {
 	case err != nil:
 	case replaces:
-		err = m.copyPermissions(ctx, made.Ino, old.Attr)
+		err = cmp.Or(m.copyUserXattrs(ctx, made.Ino, old.Ino), m.copyPermissions(ctx, made.Ino, old.Attr))
 	default:
 		err = m.giveTo(ctx, made.Ino, dir.Attr)
 	}
 	return cmp.Or(about(u.Path, err), m.Sync(ctx))
+}
+
+func (m *Mount) copyUserXattrs(ctx context.Context, to, from machine.Ino) error {
+	all, err := m.Xattrs(ctx, &m.user, from)
+	if err != nil {
+		return err
+	}
+	for _, x := range all.List {
+		if !strings.HasPrefix(x.Name, "user.") {
+			continue
+		}
+		value, err := m.Xattr(ctx, &m.user, from, x.Name)
+		if err != nil {
+			return err
+		}
+		_, err = m.SetXattr(ctx, &machine.SetXattr{Caller: m.user, Ino: to, Name: x.Name, Value: value})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (m *Mount) copyPermissions(ctx context.Context, ino machine.Ino, old *machine.Attr) error {
@@ -162,6 +186,30 @@ func (u Upload) Complete(ctx context.Context, size int64) error {
 	}
 	_, err = u.Mount.Rename(ctx, &machine.Rename{Caller: u.Mount.user, Dir: n.Dir.Ino, Name: u.name(), ToDir: n.Dir.Ino, ToName: path.Base(u.Path)})
 	return cmp.Or(about(u.Path, err), u.Mount.Sync(ctx))
+}
+
+// uploadLife is how long an upload may pause. No session lasts as long.
+const uploadLife = 24 * time.Hour
+
+var uploadName = regexp.MustCompile(`^\.upload-[A-Z2-7]{26}$`)
+
+// RemoveExpired removes the temporary files of expired uploads from this one's directory, as far as
+// the user may.
+func (u Upload) RemoveExpired(ctx context.Context, now time.Time) error {
+	m := u.Mount
+	above, _ := path.Split(u.Path)
+	dir, err := m.Find(ctx, above)
+	if err != nil {
+		return err
+	}
+	m.remover.Creates = true // no restore brings them back
+	return m.List(ctx, dir, func(n Name) error {
+		expired := n.Type == machine.TypeFile && uploadName.MatchString(path.Base(n.Path)) && now.Sub(time.Unix(0, n.Ctime)) > uploadLife
+		if !expired || m.CheckRemoval(ctx, n) != nil {
+			return nil
+		}
+		return m.Delete(ctx, n)
+	})
 }
 
 // Abort removes the temporary file, also after ctx has ended.

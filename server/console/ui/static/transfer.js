@@ -35,6 +35,8 @@ export async function sendFile(url, file, signal, progress) {
   // Cancelling this request would leave an upload whose ID nobody has.
   const { upload } = await send("POST", typed, null, null);
   const target = `${url}&upload=${encodeURIComponent(upload)}`;
+  const discard = () => fetch(target, { method: "DELETE", keepalive: true }).catch(() => {});
+  addEventListener("pagehide", discard);
   try {
     const size = Math.max(minPartSize, Math.ceil(file.size / maxParts));
     /** @type {string[]} */
@@ -44,8 +46,10 @@ export async function sendFile(url, file, signal, progress) {
     }
     await send("POST", `${target}&size=${file.size}`, JSON.stringify(etags), signal);
   } catch (error) {
-    await fetch(target, { method: "DELETE", keepalive: true }).catch(() => {});
+    await discard();
     throw error;
+  } finally {
+    removeEventListener("pagehide", discard);
   }
 }
 

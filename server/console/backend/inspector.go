@@ -1,0 +1,121 @@
+package backend
+
+import (
+	"context"
+	"math"
+	"path"
+
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
+	objects "github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/usage"
+	"github.com/cairn-storage/cairn/server/filebucket"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// Inspector reads the state that would make a request fail, which the user's policies may hide.
+// It checks no permission, so use its results only to warn, to reject an action, or to leave one out.
+type Inspector struct {
+	iam   *iam.Service
+	files *catalog.Catalog
+	meter usage.Accounts
+}
+
+// NewInspector returns the inspector of a cluster.
+func NewInspector(s store.Store, accounts *iam.Service, files *catalog.Catalog) *Inspector {
+	return &Inspector{accounts, files, usage.Accounts{Buckets: bucket.NewRegistry(s), Objects: objects.NewClient(s)}}
+}
+
+// Bucket has the properties that decide which actions a bucket supports.
+type Bucket struct {
+	Owner      string
+	Versioned  bool // now or earlier
+	Lockable   bool
+	Filesystem string // the ID, if the bucket is an exposed directory
+
+	ns  store.NS
+	dir machine.Ino
+}
+
+// Exposed reports whether the bucket's objects are files of a filesystem.
+func (b Bucket) Exposed() bool { return b.Filesystem != "" }
+
+// Bucket returns the properties of a bucket.
+func (i *Inspector) Bucket(ctx context.Context, name string) (Bucket, error) {
+	b, err := i.meter.Buckets.Lookup(ctx, name)
+	if err != nil {
+		return Bucket{}, err
+	}
+	if !b.Has(bucket.FieldDirectory) {
+		return Bucket{Owner: b.Owner, Versioned: b.Has(bucket.FieldVersioning), Lockable: b.Has(bucket.FieldLock), ns: b.NS()}, nil
+	}
+	d, err := filebucket.Decode(b.Doc(bucket.FieldDirectory))
+	if err != nil {
+		return Bucket{}, err
+	}
+	return Bucket{Owner: b.Owner, Filesystem: (&catalog.Filesystem{NS: d.FS}).ID(), dir: d.Dir}, nil
+}
+
+// Tagged reports whether the current version of an object has tags.
+func (i *Inspector) Tagged(ctx context.Context, b Bucket, key string) (bool, error) {
+	if b.Exposed() {
+		return false, nil
+	}
+	record, err := i.meter.Objects.Head(ctx, b.ns, key)
+	return err == nil && len(record.Tags) > 0, err
+}
+
+// Room is how much more the quotas admit.
+type Room struct{ Bytes, Items int64 }
+
+func remaining[N int64 | uint64](limit, used N) int64 {
+	if limit == 0 {
+		return math.MaxInt64
+	}
+	return int64(min(limit-min(used, limit), math.MaxInt64))
+}
+
+// RoomInBucket returns the room in a folder of a bucket.
+func (i *Inspector) RoomInBucket(ctx context.Context, b Bucket, folder string) (Room, error) {
+	if b.Exposed() {
+		return i.RoomInDirectory(ctx, b.Filesystem, b.dir, folder)
+	}
+	account, err := i.iam.Settings(ctx, b.Owner)
+	if err != nil {
+		return Room{}, err
+	}
+	var used usage.Count
+	if account.Quota.Bytes > 0 || account.Quota.Objects > 0 {
+		used, _, err = i.meter.Counted(ctx, b.Owner) // S3 also goes by a partial count
+	}
+	return Room{remaining(account.Quota.Bytes, used.Bytes), remaining(account.Quota.Objects, used.Objects)}, err
+}
+
+// RoomInDirectory returns the room that the quotas of directories leave in a folder below top. The
+// folder need not exist yet.
+func (i *Inspector) RoomInDirectory(ctx context.Context, filesystem string, top machine.Ino, folder string) (Room, error) {
+	f, err := i.files.Find(ctx, filesystem)
+	if err != nil {
+		return Room{}, err
+	}
+	at, err := i.files.PathOf(ctx, f, top)
+	if err != nil {
+		return Room{}, err
+	}
+	at = path.Join(at, path.Clean("/"+folder))
+	dir, err := i.files.Directory(ctx, f, at)
+	for store.Is(err, store.KindNotFound) && at != "/" {
+		at = path.Dir(at)
+		dir, err = i.files.Directory(ctx, f, at)
+	}
+	if err != nil {
+		return Room{}, err
+	}
+	space, err := i.files.Rows(f).SpaceAt(ctx, dir.Ino, machine.Root)
+	if err != nil {
+		return Room{}, err
+	}
+	return Room{remaining(space.Limit.Bytes, space.Used.Bytes), remaining(space.Limit.Inodes, space.Used.Inodes)}, nil
+}

@@ -1,0 +1,66 @@
+package backend
+
+import (
+	"crypto/rand"
+	"log/slog"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
+	"github.com/cairn-storage/cairn/fileapi/mount"
+	"github.com/cairn-storage/cairn/store/memstore"
+)
+
+func newMount(t *testing.T) *Mount {
+	mem := memstore.New(fsm.New())
+	home, _, err := catalog.New(mem, slog.Default()).Create(t.Context(), "home", "alice", &catalog.Settings{})
+	require.NoError(t, err)
+	fs, err := mount.Open(t.Context(), mount.Config{Store: mem, FS: home.NS, Lease: 10 * time.Minute})
+	require.NoError(t, err)
+	m := &Mount{FS: fs, remover: machine.Remover{Process: 1}, release: func() {}}
+	t.Cleanup(m.Close)
+	return m
+}
+
+func begin(t *testing.T, m *Mount, path string) Upload {
+	u := Upload{Mount: m, Path: path, ID: rand.Text()}
+	require.NoError(t, u.Begin(t.Context()))
+	return u
+}
+
+func upload(t *testing.T, m *Mount, path string) machine.Ino {
+	require.NoError(t, begin(t, m, path).Complete(t.Context(), 0))
+	n, err := m.Find(t.Context(), path)
+	require.NoError(t, err)
+	return n.Ino
+}
+
+func TestUploadKeepsUserAttributes(t *testing.T) {
+	m := newMount(t)
+	_, err := m.SetXattr(t.Context(), &machine.SetXattr{Ino: upload(t, m, "a"), Name: "user.colour", Value: []byte("red")})
+	require.NoError(t, err)
+	value, err := m.Xattr(t.Context(), &m.user, upload(t, m, "a"), "user.colour")
+	require.NoError(t, err)
+	require.Equal(t, "red", string(value))
+}
+
+func TestOnlyExpiredUploadsAreRemoved(t *testing.T) {
+	m := newMount(t)
+	has := func(name string) bool {
+		found, err := m.Has(t.Context(), "d/"+name)
+		require.NoError(t, err)
+		return found
+	}
+	upload(t, m, "d/.upload-notes")
+	u := begin(t, m, "d/a")
+	require.NoError(t, u.RemoveExpired(t.Context(), time.Now().Add(uploadLife/2)))
+	require.True(t, has(u.name()))
+	require.NoError(t, u.RemoveExpired(t.Context(), time.Now().Add(2*uploadLife)))
+	require.False(t, has(u.name()))
+	require.True(t, has(".upload-notes"))
+	require.Error(t, u.Complete(t.Context(), 0))
+}

@@ -1,0 +1,144 @@
+package console
+
+import (
+	"crypto/md5"
+	"encoding/base64"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/stretchr/testify/require"
+
+	"github.com/cairn-storage/cairn/client"
+)
+
+func (u *user) newBucket(t *testing.T, name string, pairs ...string) place {
+	u.act(t, "/new/bucket", append(pairs, "name", name)...)
+	return place{u, "/buckets/" + name}
+}
+
+func TestExposedDirectories(t *testing.T) {
+	c := start(t, oneNode...)
+	c.root.act(t, "/new/account", "name", "acme")
+	u := signIn(t, c.Admin, c.root.newKey(t, "/accounts/acme/keys/new"))
+	home := u.newFilesystem(t, "home")
+	require.NoError(t, failure(c.api.CreateFilesystemBucket(t.Context(), "home", client.CreateFilesystemBucketRequest{Bucket: "exposed", Path: "/"})))
+	exposed := place{u, "/buckets/exposed"}
+	plain := u.newBucket(t, "plain")
+	files := map[string]string{"file": "1", "d/a": "2"}
+	exposed.fill(t, "", files)
+	plain.fill(t, "", map[string]string{"m/a": "", "m/f": "", "m/f/g": "", "a": "", "d": "", "file/x": ""})
+
+	t.Run("no dead ends", func(t *testing.T) {
+		one := u.userWith(t, "one", statement("Allow", "arn:aws:s3:::exposed", "*"), statement("Allow", "arn:aws:s3:::exposed/*", "*"))
+		require.Equal(t, "Buckets", textOf(one.see(t, "/").find("nav", "aria-label", "Main")))
+		require.NotRegexp(t, "Versioning|Usage|Rename|Tags|Empty the bucket|filesystem home", crawl(t, one, c.S3))
+		require.NotRegexp(t, "Legal hold|Add to a group", crawl(t, u, c.S3))
+	})
+	t.Run("a name is a file or a folder", func(t *testing.T) {
+		for _, name := range []string{"m/", "d", "file/"} {
+			plain.refuses(t, "Nothing was changed.*a folder", plain.on("move", "", "a", name), "bucket", "exposed")
+		}
+	})
+	t.Run("a user who cannot read the size does not move files", func(t *testing.T) {
+		barred := u.userWith(t, "barred", statement("Allow", "*", "s3:*"), statement("Deny", "*", "cairn:*"))
+		barred.refuses(t, "owner, mode and links", exposed.on("move", "", "file"), "to", "d")
+	})
+	t.Run("quotas of directories", func(t *testing.T) {
+		c.root.act(t, strings.TrimSuffix(home.path, "files")+"limit?path=/d", "bytes", "1 MiB")
+		for _, p := range []place{plain, home} {
+			p.fill(t, "large/", map[string]string{"x": strings.Repeat("x", 600<<10), "y": strings.Repeat("y", 600<<10)})
+			p.refuses(t, "Nothing was changed.*quota", p.on("copy", "large/", "x", "y"), "bucket", "exposed", "to", "d/new")
+			p.act(t, p.on("delete", "", "large/"))
+		}
+	})
+	t.Run("deletions say what happens to the files", func(t *testing.T) {
+		for _, path := range []string{"/folder/delete", "/object/delete?key=file", "/selection/delete?item=file"} {
+			require.Contains(t, u.see(t, exposed.path+path).text(), "deletes files of the filesystem home")
+		}
+		require.Contains(t, u.see(t, exposed.path+"/delete").text(), "All its files stay")
+		u.act(t, exposed.path+"/delete")
+		require.Equal(t, files, home.files(t, ""))
+	})
+}
+
+func TestObstaclesAreFoundFirst(t *testing.T) {
+	c := start(t, oneNode...)
+	plain := c.root.newBucket(t, "plain")
+	versioned := c.root.newBucket(t, "versioned", "versioning", "on")
+	limited := c.root.userWith(t, "limited", statement("Allow", "*", "s3:GetObject", "s3:PutObject", "s3:DeleteObject", "s3:ListBucket"))
+
+	t.Run("hidden tags", func(t *testing.T) {
+		for _, p := range []place{plain, versioned} {
+			p.fill(t, "t/", map[string]string{"a": "1", "b": "2"})
+			p.act(t, p.path+"/object/tags?key=t/b", "tags", "a = b")
+		}
+		limited.refuses(t, "Nothing was changed.*GetObjectTagging.*t/b", versioned.on("rename", "", "t/"), "name", "u")
+		limited.act(t, plain.on("rename", "", "t/"), "name", "u")
+	})
+	t.Run("an interrupted rename", func(t *testing.T) {
+		plain.fill(t, "", map[string]string{"new/a": "1", "old/b": "2"})
+		plain.refuses(t, "open old/, select all, move it to new/", plain.on("rename", "", "old/"), "name", "new")
+	})
+	t.Run("an object under a customer's key", func(t *testing.T) {
+		secret := make([]byte, 32)
+		sum := md5.Sum(secret)
+		require.NoError(t, failure(c.sdk().PutObject(t.Context(), &s3.PutObjectInput{
+			Bucket: new("plain"), Key: new("z/secret"), SSECustomerAlgorithm: new("AES256"),
+			SSECustomerKey: new(base64.StdEncoding.EncodeToString(secret)), SSECustomerKeyMD5: new(base64.StdEncoding.EncodeToString(sum[:])),
+		})))
+		require.Contains(t, plain.get(t, plain.path+"/zip").text(), "z/secret cannot be read")
+	})
+	t.Run("the account's quota", func(t *testing.T) {
+		other := c.root.newBucket(t, "other")
+		for i := range 4 {
+			plain.write(t, fmt.Sprint("q/", i), strings.Repeat("x", 1000))
+		}
+		require.NoError(t, failure(c.api.UpdateQuota(t.Context(), "root", client.QuotaUpdate{Bytes: new(int64(7000))})))
+		limited.refuses(t, "Nothing was changed.*quota", plain.on("copy", "", "q/"), "bucket", "other")
+		require.Empty(t, other.files(t, ""))
+		limited.act(t, plain.on("rename", "", "q/"), "name", "r")
+	})
+}
+
+func TestCommandsKeepWhatButtonsKeep(t *testing.T) {
+	c := start(t, oneNode...)
+	shell := c.shellFor(rootKey)
+	plain := c.root.newBucket(t, "plain")
+	require.NoError(t, failure(c.sdk().PutObject(t.Context(), &s3.PutObjectInput{Bucket: new("plain"), Key: new("d/a"), StorageClass: "STANDARD_IA", ServerSideEncryption: "aws:kms"})))
+	shell(t, plain.preview(t, plain.on("rename", "d/", "a"), "name", "b").Command)
+	require.Regexp(t, "STANDARD_IA.*arn:aws:kms", plain.see(t, plain.path+"/object?key=d/b").text())
+	require.Equal(t, map[string]string{"d/b": ""}, plain.files(t, ""))
+	require.Contains(t, plain.see(t, plain.on("copy", "", "d/")).text(), "drops the KMS keys")
+	require.Contains(t, plain.see(t, "/operations/backups").text(), "(umask 077; cairn offsite kit > kit.json --admin "+c.Admin+")")
+
+	home := c.root.newFilesystem(t, "home")
+	filesystem := strings.TrimSuffix(home.path, "/files")
+	require.Contains(t, home.see(t, filesystem).text(), "Trash Off")
+	home.act(t, filesystem+"/settings", "trash", "3")
+	home.fill(t, "", map[string]string{"a": "1", "b": "2"})
+	home.act(t, filesystem+"/snapshots/new", "name", "monday")
+	home.act(t, home.on("delete", "", "b"))
+	shell(t, "set +e\n"+home.preview(t, home.on("restore", ".snapshots/monday/", "a", "b")).Command)
+	trash := home.see(t, filesystem+"/trash").text()
+	require.Contains(t, trash, "for 3 days")
+	require.NotContains(t, trash, ".clone-")
+	home.refuses(t, "Enter another path", filesystem+"/trash/restore?path=/b")
+	home.act(t, filesystem+"/trash/restore?path=/b", "to", "c")
+	require.Equal(t, map[string]string{"a": "1", "b": "2", "c": "2"}, home.files(t, ""))
+}
+
+func TestVideosCanSeek(t *testing.T) {
+	c := start(t, oneNode...)
+	for _, p := range []place{c.root.newBucket(t, "films"), c.root.newFilesystem(t, "films")} {
+		p.write(t, "film.webm", "0123456789")
+		video := p.see(t, p.see(t, p.path).link(t, "film.webm")).find("video", "controls")
+		require.NotNil(t, video)
+		source, _ := attribute(video, "src")
+		part := p.do(t, http.MethodGet, source, nil, "Range", "bytes=7-")
+		require.Equal(t, http.StatusPartialContent, part.StatusCode)
+		require.Equal(t, []string{"video/webm", "bytes 7-9/10", "789"}, []string{part.Header.Get("Content-Type"), part.Header.Get("Content-Range"), part.body})
+	}
+}
