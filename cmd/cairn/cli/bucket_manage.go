@@ -26,7 +26,7 @@ func newBucketCreateCommand(g *global) *cobra.Command {
 		Example: "  cairn bucket create photos\n  cairn bucket create reports --account acme", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			req.Name = args[0]
-			return g.act("created bucket "+req.Name, func(api *cluster) error { return api.CreateBucket(c.Context(), req) })
+			return g.act("bucket "+req.Name+" is ready", func(api *cluster) error { return api.CreateBucket(c.Context(), req) })
 		},
 	}
 	c.Flags().StringVar(&req.Account, "account", "", "account that owns the bucket (default root)")

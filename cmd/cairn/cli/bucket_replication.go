@@ -39,7 +39,7 @@ func retryReplication(ctx context.Context, g *global, api *cluster, name string)
 			return err
 		}
 		total = client.RetriedReplication{Scanned: total.Scanned + part.Scanned, Queued: total.Queued + part.Queued, Next: part.Next}
-		text := fmt.Sprintf("queued %d of %d versions again", total.Queued, total.Scanned)
+		text := fmt.Sprintf("queued %d of %s again", total.Queued, counted(total.Scanned, "version"))
 		if total.Next == "" {
 			return g.result(total, text)
 		}

@@ -26,7 +26,8 @@ type nameSource func(q query, typed string) []string
 func argumentNames(c *cobra.Command, i int) nameSource {
 	word := placeholder(c, i)
 	noun := strings.TrimPrefix(c.Parent().CommandPath(), "cairn ")
-	if c.Name() == "create" && (word == "NAME" || word == strings.ToUpper(noun)) {
+	noun, ofSnapshots := strings.CutSuffix(noun, " snapshot")
+	if c.Name() == "create" && !ofSnapshots && (word == "NAME" || word == strings.ToUpper(noun)) {
 		return nil
 	}
 	kind, _, _ := strings.Cut(strings.NewReplacer("|", "[", "@", "[").Replace(word), "[")

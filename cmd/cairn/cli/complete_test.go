@@ -48,6 +48,7 @@ func TestCompletion(t *testing.T) {
 		"volume create x --from db@":     "db@monday " + noFiles,
 		"fs du ":                         "home " + noFiles,
 		"fs delete home@":                "home@before " + noFiles,
+		"fs snapshot rm home@":           "home@before " + noFiles,
 		"fs restore home /a --snapshot ": "before " + noFiles,
 		"mount ":                         "home " + noFiles,
 		"mount s3://":                    "s3://photos " + noFiles,

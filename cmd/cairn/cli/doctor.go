@@ -36,7 +36,13 @@ func runDoctor(ctx context.Context, g *global, api *cluster) error {
 		return err
 	}
 	checks = append(checks, nfsChecks(ctx, api)...)
-	err = writeEither(g, checks, renderDoctor(checks, newPaint(g.out)))
+	var problems []client.Problem
+	if !g.json && slices.ContainsFunc(checks, func(c client.CheckResult) bool { return !c.OK }) {
+		if s, err := api.Status(ctx); err == nil { // otherwise each condition is listed by itself
+			problems = s.Problems
+		}
+	}
+	err = writeEither(g, checks, renderDoctor(checks, problems, newPaint(g.out)))
 	for _, c := range checks {
 		if !c.OK && err == nil {
 			err = cmderr.Exit(exitFailed)
@@ -45,15 +51,48 @@ func runDoctor(ctx context.Context, g *global, api *cluster) error {
 	return err
 }
 
-func renderDoctor(checks []client.CheckResult, p paint) string {
+// covers reports whether a condition is a problem's cause or one of its consequences.
+func covers(p client.Problem, c client.Condition) bool {
+	outage := func(name string) bool { return name == "zone-down" || strings.HasPrefix(name, "node-") }
+	if outage(c.Name) { // all absent nodes are one problem
+		return outage(p.Name)
+	}
+	return slices.ContainsFunc(append([]client.Condition{p.Condition}, p.Consequences...), func(part client.Condition) bool {
+		return part.Name == c.Name && !slices.ContainsFunc(c.Affected, func(name string) bool { return !slices.Contains(part.Affected, name) })
+	})
+}
+
+func renderCause(b *textBuffer, cause client.Problem, p paint) {
+	fmt.Fprintf(b, "%s %s: %s\n         → %s\n", severityWord(p, cause.Severity), cause.Name, cause.Message, cause.Remedy)
+	for _, c := range cause.Consequences {
+		fmt.Fprintf(b, "         - %s: %s\n           → %s\n", c.Name, c.Message, c.Remedy)
+	}
+	b.WriteString("\n")
+}
+
+// renderDoctor begins with the problems that have consequences. The checks then only refer to those.
+func renderDoctor(checks []client.CheckResult, problems []client.Problem, p paint) string {
 	var b textBuffer
+	causes := slices.DeleteFunc(slices.Clone(problems), func(p client.Problem) bool { return len(p.Consequences) == 0 })
+	for _, cause := range causes {
+		renderCause(&b, cause, p)
+	}
 	wrong, warned := 0, false
 	for _, c := range checks {
 		if c.OK && len(c.Conditions) == 0 {
 			fmt.Fprintf(&b, "%s %-14s %s\n", p.green("ok      "), c.Name, c.Message)
 			continue
 		}
+		referred := map[string]bool{}
 		for _, cond := range c.Conditions {
+			i := slices.IndexFunc(causes, func(p client.Problem) bool { return covers(p, cond) })
+			if i >= 0 && !c.OK {
+				if !referred[causes[i].Name] {
+					fmt.Fprintf(&b, "failed   %-14s see %s above\n", c.Name, causes[i].Name)
+				}
+				referred[causes[i].Name] = true
+				continue
+			}
 			fmt.Fprintf(&b, "%s %-14s %s\n%25s→ %s\n", severityWord(p, cond.Severity), c.Name, cond.Message, "", cond.Remedy)
 			warned = warned || cond.Severity != client.SeverityInfo
 		}

@@ -54,7 +54,7 @@ stored in the cluster and deleted with the filesystem. For an independent copy, 
 				return writeJSON(g.out, okResult)
 			}
 			if q.TrashDays != nil {
-				fmt.Fprintf(g.out, "files deleted from %s can be restored for %d days\n", args[0], days)
+				fmt.Fprintf(g.out, "files deleted from %s can be restored for %s\n", args[0], counted(days, "day"))
 			}
 			if q.Throughput != "" {
 				fmt.Fprintf(g.out, "set the throughput of %s\n", args[0])

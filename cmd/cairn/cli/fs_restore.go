@@ -77,7 +77,7 @@ func (o *fsRestoreOptions) run(ctx context.Context, name, path string) error {
 		o.print(r)
 	}
 	if err == nil && len(r.Skipped) > 0 {
-		fmt.Fprintf(o.err, "%d names were skipped; if a name is taken, rename what has it or restore it with --to\n", len(r.Skipped))
+		fmt.Fprintf(o.err, "skipped %s; if a name is taken, rename what has it or restore it with --to\n", counted(len(r.Skipped), "name"))
 		o.printFetchCommands(name, r.Skipped)
 	}
 	if err == nil && len(r.Uncertain) > 0 {
@@ -180,7 +180,11 @@ func (o *fsRestoreOptions) print(r *client.RestoredFiles) {
 	if o.dryRun {
 		verb = "would restore"
 	}
-	fmt.Fprintf(o.out, "%s %d files and directories\n", verb, r.Inodes)
+	noun := "files and directories"
+	if r.Inodes == 1 {
+		noun = "file or directory"
+	}
+	fmt.Fprintf(o.out, "%s %d %s\n", verb, r.Inodes, noun)
 	if r.Guessed && len(r.Uncertain) == 0 {
 		fmt.Fprintln(o.err, "warning: the deleting process is unknown; check for names that were deleted right before the removal")
 	}

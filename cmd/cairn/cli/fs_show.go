@@ -53,6 +53,9 @@ func fsRows(f *client.Filesystem) [][2]string {
 	if l := f.Lifecycle; l != nil {
 		rows = append(rows, [2]string{"lifecycle", rulesText(l)}, [2]string{"tiers", tiersText(l)})
 	}
+	if f.TrashDays != nil {
+		rows = append(rows, [2]string{"trash", trashText(*f.TrashDays)})
+	}
 	if f.Backup != nil {
 		rows = append(rows, [2]string{"backup", backupText(f.Backup)})
 	}
@@ -109,6 +112,13 @@ func throughputText(t *client.FilesystemThroughput) string {
 	return s
 }
 
+func trashText(days int) string {
+	if days == 0 {
+		return "off"
+	}
+	return "keeps removed files for " + counted(days, "day")
+}
+
 func backupText(b *client.FilesystemBackup) string {
 	s := "off"
 	if b.Enabled {
@@ -123,10 +133,10 @@ func backupText(b *client.FilesystemBackup) string {
 func rulesText(l *client.FilesystemLifecycle) string {
 	var all []string
 	if l.IADays > 0 {
-		all = append(all, fmt.Sprintf("to IA after %d days without access", l.IADays))
+		all = append(all, fmt.Sprintf("to IA after %s without access", counted(l.IADays, "day")))
 	}
 	if l.ArchiveDays > 0 {
-		all = append(all, fmt.Sprintf("to the archive after %d days without access", l.ArchiveDays))
+		all = append(all, fmt.Sprintf("to the archive after %s without access", counted(l.ArchiveDays, "day")))
 	}
 	if l.BackOnAccess {
 		all = append(all, "back on access")

@@ -30,16 +30,18 @@ neither closed nor synced may be missing from it.`,
 	return c
 }
 
+var fsSnapshotListing = listing[client.FilesystemSnapshot]{
+	fetch: func(q query) ([]client.FilesystemSnapshot, error) {
+		return q.api.ListFilesystemSnapshots(q.ctx, q.arg(0))
+	},
+	heads: "SNAPSHOT\tTAKEN\tDATA\tINODES",
+	row: func(s *client.FilesystemSnapshot) string {
+		return fmt.Sprintf("%s\t%s\t%s\t%d", plain(s.Name), s.Created.Format(time.RFC3339), size(s.Bytes), s.Inodes)
+	},
+}
+
 func newFSSnapshotsCommand(g *global) *cobra.Command {
-	return &cobra.Command{
-		Use: "snapshots NAME", Short: "List a filesystem's snapshots", Example: "  cairn fs snapshots home", Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			fetch := func(api *cluster) ([]client.FilesystemSnapshot, error) {
-				return api.ListFilesystemSnapshots(c.Context(), args[0])
-			}
-			return list(g, fetch, "SNAPSHOT\tTAKEN\tDATA\tINODES", func(s *client.FilesystemSnapshot) string {
-				return fmt.Sprintf("%s\t%s\t%s\t%d", plain(s.Name), s.Created.Format(time.RFC3339), size(s.Bytes), s.Inodes)
-			})
-		},
-	}
+	c := fsSnapshotListing.listCommand(g, "NAME", "List a filesystem's snapshots", "cairn fs snapshots home")
+	c.Use = "snapshots NAME"
+	return c
 }

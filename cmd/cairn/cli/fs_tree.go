@@ -97,5 +97,5 @@ func (w *treeWork) follow(what string) (stop func()) {
 }
 
 func treeSize(bytes, inodes uint64) string {
-	return fmt.Sprintf("%s in %d inodes", size(bytes), inodes)
+	return fmt.Sprintf("%s in %s", size(bytes), counted(inodes, "inode"))
 }

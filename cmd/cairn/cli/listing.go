@@ -106,6 +106,9 @@ func (l listing[T]) find(q query, noun *cobra.Command, name string) (*T, error) 
 	case 1:
 		return &all[0], nil
 	}
+	if noun.Name() == "snapshot" {
+		return nil, usagef("several snapshots have the name %s; use an ID", name)
+	}
 	return nil, usagef("several accounts have the %s %s; select one with --account", noun.Name(), name)
 }
 

@@ -36,6 +36,8 @@ func Main(args []string, in io.Reader, out, errw io.Writer) int {
 	context.AfterFunc(ctx, stop) // a second signal ends the process at once
 	g := &global{streams: streams{in, out, errw}, args: args}
 	root := newRootCommand(g)
+	preferNameToVerb(root, args)
+	suggestHelpTopics(root)
 	root.SetArgs(args)
 	root.SetIn(in)
 	root.SetOut(out)
@@ -43,7 +45,7 @@ func Main(args []string, in io.Reader, out, errw io.Writer) int {
 	err := root.ExecuteContext(ctx)
 	code := exitCode(err)
 	if err != nil && !isSilent(err) {
-		fmt.Fprintf(g.err, "cairn: %v\n", err)
+		fmt.Fprintf(g.err, "cairn: %s\n", errorText(err))
 		if isUnreachable(err) {
 			fmt.Fprintf(g.err, "cairn: the address came from %s; select another cluster with --admin or CAIRN_ADMIN\n", g.adminSource)
 		}

@@ -135,10 +135,10 @@ func (r *migrateReport) writeText(w *bufio.Writer) error {
 		fmt.Fprintf(w, "users     %d, with %d groups and %d policies\n", r.Users, r.Groups, r.Policies)
 	}
 	if r.Revoked > 0 {
-		fmt.Fprintf(w, "revoked   the keys of %d users that only an earlier run had\n", r.Revoked)
+		fmt.Fprintf(w, "revoked   the keys of %s that only an earlier run had\n", counted(r.Revoked, "user"))
 	}
 	if r.Kept > 0 {
-		fmt.Fprintf(w, "kept      %d versions that the source no longer has\n", r.Kept)
+		fmt.Fprintf(w, "kept      %s that the source no longer has\n", counted(r.Kept, "version"))
 	}
 	err := errors.Join(
 		r.writeFindings(w, "Notes:", func(f migrate.Finding) bool { return f.Omission == "" }),

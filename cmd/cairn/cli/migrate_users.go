@@ -26,7 +26,7 @@ func importUsers(ctx context.Context, g *global, api *cluster, m *migrate.Migrat
 		ForeignBuckets: m.ForeignBuckets(), Renamed: m.Renamed(), Omit: report.omitEntity, Note: report.noteEntity,
 	})
 	req.Account, req.Path, req.NoDelete = account, migratedPath(m.FirstHost()), m.NoDelete
-	defer showProgress(g.err, func() string { return fmt.Sprintf("importing %d users", len(req.Users)) })()
+	defer showProgress(g.err, func() string { return fmt.Sprintf("importing %s", counted(len(req.Users), "user")) })()
 
 	stale := m.CheckArchive(ctx, archive) && !m.SourceIsCurrent
 	req.DryRun, req.ListChanges = true, stale || m.Doubt() != ""

@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -123,22 +124,36 @@ func usualName(word string) string {
 	return word
 }
 
-// explainSnapshotVerbs adds a suggestion when a command such as "volume snapshot list" fails. The verb
-// cannot be a subcommand there, because a volume or filesystem may have that name.
-func explainSnapshotVerbs(c *cobra.Command) {
-	if c.Name() != "snapshot" {
-		return
-	}
-	forms := map[string]string{"create": " snapshot NAME", "list": " snapshots NAME", "show": " snapshots NAME", "delete": " delete NAME@SNAPSHOT"}
-	explain := func(step func(*cobra.Command, []string) error) func(*cobra.Command, []string) error {
-		return func(c *cobra.Command, args []string) error {
-			err := step(c, args)
-			if err == nil || len(args) == 0 || forms[usualName(args[0])] == "" {
-				return err
-			}
-			return fmt.Errorf("%w%s", err, didYouMean([]string{c.Parent().CommandPath() + forms[usualName(args[0])]}))
+// suggestHelpTopics makes "help" respond to a mistaken command with suggestions.
+func suggestHelpTopics(root *cobra.Command) {
+	root.InitDefaultHelpCmd()
+	help, _, _ := root.Find([]string{"help"})
+	show := help.Run
+	help.Run = func(c *cobra.Command, args []string) {
+		topic, rest, err := root.Find(args)
+		if err == nil && namesNoSubcommand(topic, rest) {
+			c.PrintErrln("cairn:", unknownCommand(topic, rest[0]))
+			return
 		}
+		show(c, args)
 	}
-	c.Args = explain(c.Args)
-	c.RunE = explain(c.RunE)
+}
+
+var missingKind = regexp.MustCompile(`: not found \[([\w-]+)\]$`)
+
+// listCommands are by the code that the cluster gives for a missing resource.
+var listCommands = map[string]string{"volume": "volume list", "filesystem": "fs list", "bucket": "bucket list"}
+
+// errorText puts words in place of the code at the end of a "not found".
+func errorText(err error) string {
+	text := err.Error()
+	m := missingKind.FindStringSubmatch(text)
+	if m == nil {
+		return text
+	}
+	text = strings.TrimSuffix(text, m[0]) + ": not found"
+	if list := listCommands[m[1]]; list != "" {
+		return text + " (see `cairn " + list + "`)"
+	}
+	return text + " (no such " + m[1] + ")"
 }

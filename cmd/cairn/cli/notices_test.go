@@ -27,7 +27,7 @@ func TestMapBlamesNBDTLSOnlyWithoutIt(t *testing.T) {
 func TestDoctorNamesNodesThatReportNoListeners(t *testing.T) {
 	advice := []client.Condition{{Severity: client.SeverityInfo, Message: "S3 uses plain HTTP"}}
 	mixed := []client.CheckResult{{Name: "listeners", OK: true, Conditions: advice, UnlistedNodes: []string{"b1", "c1"}}}
-	require.Regexp(t, "do not report their listeners.*: b1 c1", renderDoctor(mixed, false))
-	require.Contains(t, renderDoctor([]client.CheckResult{{Name: "nodes", OK: true}}, false), "does not report listeners")
-	require.NotContains(t, renderDoctor([]client.CheckResult{{Name: "listeners", OK: true}}, false), "not report")
+	require.Regexp(t, "do not report their listeners.*: b1 c1", renderDoctor(mixed, nil, false))
+	require.Contains(t, renderDoctor([]client.CheckResult{{Name: "nodes", OK: true}}, nil, false), "does not report listeners")
+	require.NotContains(t, renderDoctor([]client.CheckResult{{Name: "listeners", OK: true}}, nil, false), "not report")
 }

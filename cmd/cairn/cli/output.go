@@ -109,7 +109,7 @@ func (p paint) yellow(s string) string { return p.wrap("33", s) }
 func (p paint) red(s string) string    { return p.wrap("31", s) }
 
 // counted writes a number with its noun: "1 blob", "2 blobs".
-func counted[N int | uint32 | uint64](n N, noun string) string {
+func counted[N int | int64 | uint32 | uint64](n N, noun string) string {
 	if n == 1 {
 		return "1 " + noun
 	}

@@ -102,7 +102,7 @@ func renderNode(w *tabwriter.Writer, s *client.Status, zone string, n client.Nod
 		}
 		used, shards := "?", "?"
 		if d.Health != "unknown" && d.Used+d.Free > 0 {
-			used = fmt.Sprintf("%s (%s)", size(d.Used), percent(1-ratio(d.Free, d.Bytes)))
+			used = diskUse(d)
 		}
 		if n.Reachable && (d.Health != "unknown" || d.Shards > 0) {
 			shards = fmt.Sprint(d.Shards)
@@ -110,6 +110,15 @@ func renderNode(w *tabwriter.Writer, s *client.Status, zone string, n client.Nod
 		fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s\t%s\t%s\n", head, d.ID, health, used, size(d.Bytes), shards, leads)
 		head, leads = "\t\t\t", ""
 	}
+}
+
+// diskUse also gives the free space if much of the disk is neither used nor free, as on a shared filesystem.
+func diskUse(d client.Disk) string {
+	text := fmt.Sprintf("%s (%s)", size(d.Used), percent(ratio(d.Used, d.Bytes)))
+	if ratio(d.Used+d.Free, d.Bytes) < 0.95 {
+		text += ", " + size(d.Free) + " free"
+	}
+	return text
 }
 
 func leadNames(groups []uint32) string {

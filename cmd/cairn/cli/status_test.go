@@ -59,7 +59,7 @@ func TestStatusTranscripts(t *testing.T) {
 				renderWork(&b, overWire[*client.Status](t, health.Compute(f.Facts)), false)
 				return b.String()[1:]
 			case "doctor":
-				return renderDoctor(overWire[[]client.CheckResult](t, health.Doctor(f.Facts)), false)
+				return renderDoctor(overWire[[]client.CheckResult](t, health.Doctor(f.Facts)), overWire[*client.Status](t, health.Compute(f.Facts)).Problems, false)
 			}
 			var args []string
 			for _, a := range d.CmdArgs {

@@ -39,11 +39,13 @@ func applyConventions(g *global, root *cobra.Command) {
 			}
 		}
 	}
+	for _, c := range allCommands(root) {
+		addSnapshotVerbs(g, c)
+	}
 	root.SetFlagErrorFunc(explainFlagError)
 	for _, c := range allCommands(root) {
 		addSynonyms(c)
 		explainArgErrors(c)
-		explainSnapshotVerbs(c)
 		acceptBucketURL(c)
 		addCompletion(g, c)
 	}

@@ -16,11 +16,17 @@ func TestEveryCommandIsInAHelpSection(t *testing.T) {
 }
 
 func TestNounsTakeTheSameVerbs(t *testing.T) {
-	for _, noun := range []string{"bucket", "volume", "fs", "account", "key", "target", "iam key", "bucket signer", "volume schedule", "volume retention"} {
+	for _, noun := range []string{"bucket", "volume", "fs", "account", "key", "target", "iam key", "bucket signer", "volume schedule", "volume retention", "volume snapshot", "fs snapshot"} {
 		for typed, verb := range map[string]string{"add": "create", "ls": "list", "show": "show", "rm": "delete", "remove": "delete"} {
 			assert.Equal(t, "cairn "+noun+" "+verb, findCommand(t, noun+" "+typed).CommandPath())
 		}
 	}
+}
+
+func TestHelpSuggestsTopics(t *testing.T) {
+	var out strings.Builder
+	Main([]string{"help", "volum"}, nil, &out, &out)
+	assert.Contains(t, out.String(), "Did you mean `cairn volume`?")
 }
 
 func TestMistakesAreExplained(t *testing.T) {
@@ -32,7 +38,8 @@ func TestMistakesAreExplained(t *testing.T) {
 		"account remvoe acme":       "Did you mean `cairn account delete`?",
 		"snapshot db":               "\n  cairn fs snapshot\n  cairn volume snapshot\n",
 		"fs mount home /mnt":        "`cairn mount`",
-		"fs snapshot ls home":       "`cairn fs snapshots NAME`",
+		"fs snapshot rm snap-home":  "names no snapshot",
+		"volume snapshot delete db": "names no snapshot",
 		"node add":                  "`cairn join`",
 		"disk rm 7":                 "`cairn apply --drain DISK`",
 		"frobnicate":                "unknown command \"frobnicate\" for \"cairn\" (see `cairn --help`)\n",

@@ -98,18 +98,21 @@ func newVolumeSnapshotCommand(g *global) *cobra.Command {
 	return c
 }
 
+var volumeSnapshotListing = listing[client.Snapshot]{
+	fetch: func(q query) ([]client.Snapshot, error) { return q.api.ListSnapshots(q.ctx, q.arg(0)) },
+	names: func(s *client.Snapshot) []string {
+		return []string{s.ID, s.VolumeName + "@" + s.ID, s.Volume + "@" + s.ID, s.VolumeName + "@" + s.Name, s.Volume + "@" + s.Name}
+	},
+	heads: "SNAPSHOT\tVOLUME\tNAME\tTAKEN\tSIZE\tDATA\tSTATE\tDESCRIPTION",
+	row: func(s *client.Snapshot) string {
+		return fmt.Sprintf("%s\t%s\t%s\t%s\t%d GiB\t%s\t%s\t%s", s.ID, cmp.Or(s.VolumeName, s.Volume), orDash(plain(s.Name)), s.Created.Format(time.RFC3339), s.SizeGiB, size(uint64(s.DataBytes)), progress(s.State, s.Progress), plain(s.Description))
+	},
+}
+
 func newVolumeSnapshotsCommand(g *global) *cobra.Command {
-	return &cobra.Command{
-		Use: "snapshots [VOLUME]", Short: "List the snapshots of one volume or of all volumes", Example: "  cairn volume snapshots db", Args: cobra.MaximumNArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			fetch := func(api *cluster) ([]client.Snapshot, error) {
-				return api.ListSnapshots(c.Context(), strings.Join(args, ""))
-			}
-			return list(g, fetch, "SNAPSHOT\tVOLUME\tNAME\tTAKEN\tSIZE\tDATA\tSTATE\tDESCRIPTION", func(s *client.Snapshot) string {
-				return fmt.Sprintf("%s\t%s\t%s\t%s\t%d GiB\t%s\t%s\t%s", s.ID, cmp.Or(s.VolumeName, s.Volume), orDash(plain(s.Name)), s.Created.Format(time.RFC3339), s.SizeGiB, size(uint64(s.DataBytes)), progress(s.State, s.Progress), plain(s.Description))
-			})
-		},
-	}
+	c := volumeSnapshotListing.listCommand(g, "[VOLUME]", "List the snapshots of one volume or of all volumes", "cairn volume snapshots db")
+	c.Use = "snapshots [VOLUME]"
+	return c
 }
 
 // isSnapshot reports whether an argument names a snapshot rather than a volume.

@@ -115,5 +115,5 @@ func (g *global) clean(ctx context.Context, archive *transfer.Archive) error {
 	if err != nil {
 		return err
 	}
-	return g.resultf(done, "deleted %d objects, %s", done.Objects, size(uint64(done.Bytes)))
+	return g.resultf(done, "deleted %s, %s", counted(done.Objects, "object"), size(uint64(done.Bytes)))
 }

@@ -41,7 +41,7 @@ func volumeLimits(v *client.Volume, separator string) string {
 func volumeRows(v *client.Volume) [][2]string {
 	rows := [][2]string{
 		{"name", v.Name}, {"id", v.ID}, {"account", v.Account}, {"state", progress(v.State, v.Progress)}, {"problem", v.Problem},
-		{"size", fmt.Sprintf("%d GiB, %s of data; %s stored with %d snapshots", v.SizeGiB, size(uint64(v.DataBytes)), size(uint64(v.StoredBytes)), v.Snapshots)},
+		{"size", fmt.Sprintf("%d GiB, %s of data; %s stored with %s", v.SizeGiB, size(uint64(v.DataBytes)), size(uint64(v.StoredBytes)), counted(v.Snapshots, "snapshot"))},
 		{"type", v.Type + ", " + volumeLimits(v, ", ")},
 		{"key", v.Key}, {"source", v.Source}, {"zone", v.Zone}, {"created", v.Created.Format(time.RFC3339)}, {"served by", v.ServingNode}, {"journal on", strings.Join(v.JournalNodes, ", ")}, {"address", v.NBD},
 	}
