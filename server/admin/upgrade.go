@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/fileapi/nfs/clients"
 	"github.com/cairn-storage/cairn/internal/version"
@@ -66,7 +67,8 @@ func (s fileService) mountVersions(ctx context.Context, owner string) ([]client.
 			}
 			for _, x := range page.List {
 				if x.Peer != clients.Peer { // an NFS client has nothing to upgrade
-					mounts = append(mounts, client.MountVersion{Filesystem: f.Name, Host: x.Host, Build: x.Version})
+					host, _ := catalog.SplitSessionHost(x.Host)
+					mounts = append(mounts, client.MountVersion{Filesystem: f.Name, Host: host, Build: x.Version})
 				}
 				after = x.ID
 			}

@@ -59,7 +59,7 @@ func (w *treeWork) listBackups(ctx context.Context, f *archiveFlags, url string)
 		return err
 	}
 	return printList(w.global, all, "BACKUP\tFILESYSTEM\tTAKEN\tDATA\tINODES\tSTATE", func(b *backup.Backup) string {
-		return fmt.Sprintf("%s\t%s\t%s\t%s\t%d\t%s", b.ID, plain(b.Filesystem), b.Taken.Format(time.RFC3339), size(b.Bytes), b.Inodes, b.State)
+		return fmt.Sprintf("%s\t%s\t%s\t%s\t%d\t%s", plain(b.ID), plain(b.Filesystem), b.Taken.Format(time.RFC3339), size(b.Bytes), b.Inodes, b.State)
 	})
 }
 

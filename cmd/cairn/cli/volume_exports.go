@@ -44,7 +44,7 @@ func newExportsListCommand(g *global) *cobra.Command {
 			return err
 		}
 		return printList(g, all, "SNAPSHOT\tVOLUME\tTAKEN\tSIZE\tDATA\tSTATE\tDESCRIPTION", func(x *transfer.Entry) string {
-			return fmt.Sprintf("%s\t%s\t%s\t%d GiB\t%s\t%s\t%s", x.Export, cmp.Or(x.Name, x.Volume), x.Taken.Format(time.RFC3339), x.SizeGiB, size(uint64(x.Data)), x.State, x.Description)
+			return fmt.Sprintf("%s\t%s\t%s\t%d GiB\t%s\t%s\t%s", plain(x.Export), plain(cmp.Or(x.Name, x.Volume)), x.Taken.Format(time.RFC3339), x.SizeGiB, size(uint64(x.Data)), x.State, plain(x.Description))
 		})
 	})
 }
@@ -66,13 +66,13 @@ func newExportsVerifyCommand(g *global) *cobra.Command {
 			return err
 		}
 		var p transfer.Progress
-		stop := follow(g.err, "verify "+x.ID, x.SizeGiB, &p)
+		stop := follow(g.err, "verify "+plain(x.ID), x.SizeGiB, &p)
 		err = archive.Import(ctx, x, nowhere{}, &p)
 		stop()
 		if err != nil {
 			return err
 		}
-		return g.resultf(x, "%s is complete and undamaged", x.Export)
+		return g.resultf(x, "%s is complete and undamaged", plain(x.Export))
 	})
 }
 

@@ -64,7 +64,7 @@ func (g *global) showReservations(r *client.Reservations) error {
 	printTable(g.out, func(w *tabwriter.Writer) {
 		fmt.Fprintln(w, "HOST\tKEY\tHOLDS")
 		for _, h := range r.Hosts {
-			fmt.Fprintf(w, "%s\t%s\t%t\n", h.Host, h.Key, h.Holds)
+			fmt.Fprintf(w, "%s\t%s\t%t\n", plain(h.Host), h.Key, h.Holds)
 		}
 	})
 	return nil

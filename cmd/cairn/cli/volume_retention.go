@@ -60,7 +60,7 @@ var retentionListing = listing[client.RetentionRule]{
 		if x.TagKey != "" {
 			of = x.TagKey + "=" + x.TagValue
 		}
-		return fmt.Sprintf("%s\t%s\t%d", x.Name, of, x.Days)
+		return fmt.Sprintf("%s\t%s\t%d", x.Name, plain(of), x.Days)
 	},
 }
 

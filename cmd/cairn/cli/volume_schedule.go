@@ -64,7 +64,7 @@ var scheduleListing = listing[client.Schedule]{
 		if x.Keep == 0 {
 			keeps = fmt.Sprintf("%d h", x.KeepForHours)
 		}
-		return fmt.Sprintf("%s\t%s=%s\t%d h\t%s", x.Name, x.TagKey, x.TagValue, x.EveryHours, keeps)
+		return fmt.Sprintf("%s\t%s=%s\t%d h\t%s", x.Name, plain(x.TagKey), plain(x.TagValue), x.EveryHours, keeps)
 	},
 }
 

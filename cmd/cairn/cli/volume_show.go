@@ -59,7 +59,7 @@ func volumeRows(v *client.Volume) [][2]string {
 		if x.User != "" {
 			who += " as " + x.User
 		}
-		rows = append(rows, [2]string{"used by", fmt.Sprintf("%s through %s, since %s", who, x.Node, x.Since.Format(time.RFC3339))})
+		rows = append(rows, [2]string{"used by", fmt.Sprintf("%s through %s, since %s", plain(who), x.Node, x.Since.Format(time.RFC3339))})
 	}
 	for _, a := range v.Attachments {
 		rows = append(rows, [2]string{"attached to", plain(a.Host + " as " + a.Device)})
