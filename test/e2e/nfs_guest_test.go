@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -18,7 +19,10 @@ import (
 	"github.com/cairn-storage/cairn/chaos/workload"
 )
 
-var nfsGuest = flag.Bool("nfs-guest", false, "run TestNFSGuest")
+var (
+	nfsGuest  = flag.Bool("nfs-guest", false, "run TestNFSGuest")
+	nfsFaults = flag.String("nfs-faults", "none,frozen,killed,partitioned,zone-killed", "the faults of TestNFSGuest")
+)
 
 // The checker's logs need an O_APPEND that is atomic, and a size that is current without a new open. Its
 // trees need the admin API.
@@ -66,38 +70,51 @@ func (f nodeFault) wholeZone(c *testproc.Cluster) nodeFault {
 	return nodeFault{"zone-" + f.name, each(f.inject), each(f.heal)}
 }
 
-// Linux mounts through HAProxy, and runs rsync, git and SQLite. Then the checker runs on two NFS mounts and a
-// FUSE mount, while the serving node fails in each way.
+// chosenFaults returns those of -nfs-faults.
+func chosenFaults(t *testing.T, c *testproc.Cluster) (chosen []nodeFault) {
+	nothing := func(*testproc.Node) error { return nil }
+	all := nodeFaults(t, c)
+	all = append(all, all[1].wholeZone(c), nodeFault{"none", nothing, nothing})
+	for name := range strings.SplitSeq(*nfsFaults, ",") {
+		i := slices.IndexFunc(all, func(f nodeFault) bool { return f.name == name })
+		require.NotEqual(t, -1, i, "there is no fault %q", name)
+		chosen = append(chosen, all[i])
+	}
+	return chosen
+}
+
+// Linux mounts through HAProxy. While the serving node fails and returns, the checker runs on two NFS mounts and a
+// FUSE mount, and a third NFS mount has rsync, git, SQLite and, if it is installed, fsx.
 func TestNFSGuest(t *testing.T) {
 	if !*nfsGuest {
-		t.Skip("it needs an idle host for ten minutes: -nfs-guest")
+		t.Skip("it needs a core for ten minutes: -nfs-guest")
 	}
 	c := startCluster(t, testproc.Options{Network: true, Settings: []string{"nfs_proxies: [10.0.0.0/16]"}})
 	require.NoError(t, workload.ExportOverNFS(t.Context(), c, "home"))
 	startHAProxy(t, c)
-	faults := nodeFaults(t, c)
-	faults = append(faults, faults[1].wholeZone(c))
+	faults := chosenFaults(t, c)
 	g := startNFSGuest(t, c, faults)
-	g.wait("programs passed")
+	g.wait("names passed")
 	for _, fault := range faults {
 		g.wait("all are working")
 		victim := servingNode(t, c)
+		t.Logf("%s: %s", victim.Name, fault.name)
 		require.NoError(t, fault.inject(victim))
-		began := time.Now()
 		g.skip()
-		g.wait("tick")
-		g.wait("tick") // the first may have been on its way
-		pause := time.Since(began)
-		g.wait("checked " + fault.name)
-		t.Logf("%s %s: a pause of at most %v", victim.Name, fault.name, pause.Round(100*time.Millisecond))
+		for range 20 {
+			g.wait("tick")
+		}
 		require.NoError(t, fault.heal(victim))
+		g.wait("is the longest pause")
+		t.Log(g.seen[len(g.seen)-1])
+		g.wait("checked " + fault.name)
 		_, err := victim.WaitSettled(t.Context())
 		require.NoError(t, err)
 		_, err = victim.Cairn(t.Context(), "fs", "snapshot", "home", "--name", "healed-"+fault.name) // the guest waits for it
 		require.NoError(t, err)
 	}
 	g.wait("all done")
-	t.Log(strings.Join(slices.DeleteFunc(g.seen, func(line string) bool { return !strings.HasPrefix(line, "rounds:") }), "\n"))
+	t.Log(strings.Join(slices.DeleteFunc(g.seen, func(line string) bool { return line == "tick" }), "\n"))
 }
 
 func startNFSGuest(t *testing.T, c *testproc.Cluster, faults []nodeFault) *guest {
@@ -117,7 +134,11 @@ func startNFSGuest(t *testing.T, c *testproc.Cluster, faults []nodeFault) *guest
 	}
 	script := fmt.Sprintf("export AWS_ACCESS_KEY_ID=%s AWS_SECRET_ACCESS_KEY=%s FUSE='--fingerprint %s --server %s' WORK=%s RUNS='%s'\n%s",
 		keys.AccessKey, keys.Secret, f.Fingerprint, strings.Join(f.Addresses, " --server "), *nfsWork, strings.Join(runs, " "), textOf(t, "testdata/nfs/guest.sh"))
+	programs := []string{"cairn", "checker", "mount.nfs", "rsync", "git", "sqlite3", "flock"}
+	if _, err := exec.LookPath("fsx"); err == nil {
+		programs = append(programs, "fsx")
+	}
 	// The nodes' subnets begin at 10.0.0.0, so the guest needs another than QEMU's default.
-	return startGuest(t, script, []string{"cairn", "checker", "mount.nfs", "rsync", "git", "sqlite3", "flock"}, []string{"virtio_pci", "virtio_net", "nfsv4", "fuse"},
+	return startGuest(t, script, programs, []string{"virtio_pci", "virtio_net", "nfsv4", "fuse"},
 		"-m", "1536", "-nic", "user,model=virtio-net-pci,net=192.168.76.0/24")
 }

@@ -16,33 +16,61 @@ cd /plain
 mkdir -p /tmp/tree/dir
 for i in 1 2 3 4 5 6 7 8; do head -c $((i * i * i * 5000)) /dev/urandom >/tmp/tree/dir/f$i; done
 ln /tmp/tree/dir/f1 /tmp/tree/hard; ln -s dir/f2 /tmp/tree/soft; mkfifo /tmp/tree/fifo; chown 7:8 /tmp/tree/dir/f3
-rsync -aH /tmp/tree/ tree/
-git init -q --template= repo
-cp tree/dir/f[1-4] repo
-git -C repo add .
-git -C repo -c user.name=n -c user.email=n@example.com -c maintenance.auto=false commit -qm first
-sqlite3 db 'create table t(x); insert into t select randomblob(900) from generate_series(1, 500); delete from t where rowid % 2; vacuum'
-cd /; umount /plain; mount.nfs 192.168.76.2:/home /plain; cd /plain
-test -z "$(rsync -aHcni /tmp/tree/ tree/)"
-git -C repo -c core.commitGraph=false -c core.multiPackIndex=false fsck --full
-test "$(sqlite3 db 'pragma integrity_check; select count(*) from t' | xargs)" = 'ok 250'
-echo programs passed
 
 # These have caches of their own. Without lookupcache=none, NFS promises nothing about names.
 for dir in /nfs1 /nfs2; do mount.nfs -o nfsvers=4.1,nosharecache,lookupcache=none 192.168.76.2:/home $dir; done
 cairn mount home /fuse $FUSE
-diff -r /tmp/tree/dir /fuse/tree/dir
 exec 9>idle.lock
 flock 9
 
+echo names passed
+
+# Each of these writes in the current directory, and reads back in $1, which is the same on another mount.
+try_rsync() {
+	rsync -aH /tmp/tree/ tree/
+	differences=$(rsync -aHcni /tmp/tree/ $1/tree/)
+	test -z "$differences"
+}
+try_git() {
+	git init -q --template= repo
+	cp /tmp/tree/dir/f[1-4] repo
+	git -C repo add .
+	git -C repo -c user.name=n -c user.email=n@example.com -c maintenance.auto=false commit -qm first
+	git -C $1/repo -c core.commitGraph=false -c core.multiPackIndex=false fsck --full --no-progress
+}
+try_sqlite() {
+	sqlite3 db 'create table t(x); insert into t select randomblob(900) from generate_series(1, 500); delete from t where rowid % 2; vacuum'
+	test "$(sqlite3 $1/db 'pragma integrity_check; select count(*) from t' | xargs)" = 'ok 250'
+}
+try_fsx() {
+	fsx -q -N 200 -S $RANDOM -c 20 -P /tmp file >/tmp/fsx.out 2>&1 || { cat /tmp/fsx.out; return 1; }
+	cmp file $1/file
+}
+
+# repeat runs a program again and again, until the checker has ended.
+repeat() {
+	count=0
+	until [ -e /tmp/$run ]; do
+		count=$((count + 1))
+		mkdir -p /plain/$1/$run$count
+		cd /plain/$1/$run$count
+		try_$1 /nfs1/$1/$run$count
+	done
+	echo $1 passed $count times
+}
+
 # Each run of the checker lasts through one fault.
 for run in $RUNS; do
-	mkdir $run
-	(while [ ! -e /tmp/$run ]; do mkdir tick; rmdir tick; echo tick; sleep 0.2; done) &
-	ticks=$!
-	checker $WORK /nfs1/$run /nfs2/$run /fuse/$run
+	mkdir $run $run.ticks
+	pids=
+	for program in rsync git sqlite $(test ! -e /usr/sbin/fsx || echo fsx); do
+		repeat $program &
+		pids="$pids $!"
+	done
+	checker $WORK $run.ticks /nfs1/$run /nfs2/$run /fuse/$run
 	touch /tmp/$run
-	wait $ticks
+	for pid in $pids; do wait $pid; done
+	diff -r /tmp/tree/dir /fuse/rsync/${run}1/tree/dir
 	echo checked $run
 	until ls .snapshots | grep -qx healed-$run; do sleep 1; done
 done
