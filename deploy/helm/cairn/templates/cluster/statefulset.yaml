@@ -123,9 +123,11 @@ spec:
           # This responds without a quorum.
           livenessProbe:
             httpGet: { path: /healthz, port: admin, scheme: HTTPS }
-            periodSeconds: 10
-            timeoutSeconds: 10
+            # The NFS clients of a frozen pod wait until it is killed, and their locks last a minute.
+            periodSeconds: 5
+            timeoutSeconds: 5
             failureThreshold: 6
+            terminationGracePeriodSeconds: 2
           # Not /_cairn/health/ready, which fails on a node that `cairn apply` drains. That node still
           # holds data and votes, and the budgets do not protect a pod that is not ready.
           readinessProbe:
