@@ -25,7 +25,9 @@ type NFSExport struct {
 	Rules      []NFSRule `json:"rules"`
 	// OtherStatements names the other statements of the filesystem policy that may admit anonymous clients.
 	OtherStatements []string `json:"other_statements,omitempty"`
-	// Address is the responding node's NFS listener, and MountCommand uses it. Both are empty if it has none.
+	// DenyStatements names those that may refuse them in spite of a rule.
+	DenyStatements []string `json:"deny_statements,omitempty"`
+	// Address is the responding node's nfs_advertise or NFS listener, and MountCommand uses it. Both are empty if it has no listener.
 	Address      string `json:"address,omitempty"`
 	MountCommand string `json:"mount_command,omitempty"`
 }
@@ -36,6 +38,8 @@ type NFSRule struct {
 	ReadOnly    bool   `json:"read_only,omitempty"`
 	Root        bool   `json:"root,omitempty"`         // uid 0 is not mapped to 65534
 	AccessPoint string `json:"access_point,omitempty"` // the only one that the network may mount
+	// Dangling is set in replies if that access point was deleted, so that the rule admits nobody.
+	Dangling bool `json:"dangling,omitempty"`
 }
 
 // NFSExportUpdate changes an export. Zero fields are not changed.

@@ -36,6 +36,7 @@ dir: /var/lib/cairn
 # NFS for other hosts; the default is 127.0.0.1:2049. Nothing is served until `cairn fs nfs create`.
 nfs: :2049
 # nfs_proxies: [10.0.0.5]  # load balancers, which send the PROXY protocol
+# nfs_advertise: 10.0.0.5:2049  # the address that clients are told to mount
 
 # HTTPS for S3. SIGHUP reloads the PEM files.
 # s3_tls:

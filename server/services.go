@@ -139,7 +139,7 @@ func (s *Server) startFiles() error {
 	cfg := gateway.FilesConfig{
 		Host: s.advertisedHost(), Zone: set.Zone, Region: set.Region, Day: set.LifecycleDay, Hosts: s.hostsByZone,
 		Store: engine.Store(), Peers: engine.Peers(), Credentials: creds, Proxies: s.proxies,
-		NFS: gateway.NFSConfig{Addr: set.NFS, Fallback: s.cfg.NFSFallback, Proxies: set.NFSProxies},
+		NFS: gateway.NFSConfig{Addr: set.NFS, Fallback: s.cfg.NFSFallback, Proxies: set.NFSProxies, Advertise: set.NFSAdvertise},
 		IAM: s.iam, Keys: s.kms, Key: s.node.SigningKey(), Audit: s.audit,
 		Logger: s.cfg.Logger, Requests: s.cfg.RequestLogger, Registerer: s.metrics,
 	}

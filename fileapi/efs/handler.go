@@ -27,6 +27,8 @@ type Config struct {
 	IAM    *iam.Service
 	Keys   *kms.Service
 	Region string
+	// NFS is the host:port of the NFS load balancer, if there is one.
+	NFS string
 	// Hosts returns where the nodes of each zone are: names or addresses without a port.
 	Hosts      func() map[string][]string
 	Logger     *slog.Logger

@@ -60,6 +60,9 @@ func (q *request) viewTarget(f *catalog.Filesystem, zone string) *mountTarget {
 			x.IpAddress = host
 		}
 	}
+	if stable, err := netip.ParseAddrPort(q.cfg.NFS); err == nil {
+		x.IpAddress = stable.Addr().String()
+	}
 	return x
 }
 

@@ -36,6 +36,10 @@ func TestMountTargets(t *testing.T) {
 	require.Empty(t, e.do(200, "GET mount-targets/"+id+"/security-groups", "")["SecurityGroups"])
 	e.refused(400, "SecurityGroupNotFound", "PUT mount-targets/"+id+"/security-groups", `{"SecurityGroups":["sg-00000000"]}`)
 
+	e.cfg.NFS = "10.0.0.5:2049"
+	made["IpAddress"] = "10.0.0.5"
+	require.Equal(t, []any{made}, e.do(200, "GET mount-targets?MountTargetId="+id, "")["MountTargets"])
+
 	e.refused(409, "FileSystemInUse", "DELETE file-systems/"+fs, "")
 	for _, target := range e.do(200, "GET mount-targets?FileSystemId="+fs, "")["MountTargets"].([]any) {
 		e.do(204, "DELETE mount-targets/"+target.(map[string]any)["MountTargetId"].(string), "")

@@ -41,6 +41,8 @@ type Config struct {
 	// NFS is the address for NFS clients. NFSProxies are its load balancers, which send the PROXY protocol.
 	NFS        string   `koanf:"nfs"`
 	NFSProxies []string `koanf:"nfs_proxies"`
+	// NFSAdvertise is the address that clients are told to mount.
+	NFSAdvertise string `koanf:"nfs_advertise"`
 
 	// Peers are addresses of other nodes, for finding the cluster after addresses have changed.
 	Peers []string `koanf:"peers"`

@@ -56,7 +56,8 @@ var descriptions = map[string]description{
 		summary: "address for NFS clients of filesystems; empty disables it",
 		details: "Set `:2049` to serve other hosts. If port 2049 is in use, the node starts without NFS.",
 	},
-	"nfs_proxies": {summary: "IP addresses and CIDR prefixes of NFS load balancers, which must send the PROXY protocol"},
+	"nfs_advertise": {summary: "host:port of the NFS load balancer, for printed mount commands and EFS mount targets"},
+	"nfs_proxies":   {summary: "IP addresses and CIDR prefixes of NFS load balancers, which must send the PROXY protocol"},
 	"admin": {
 		summary: "address of the admin API; empty disables it",
 		details: "Other hosts reach it with TLS.",

@@ -102,6 +102,9 @@ func (c *Config) checkAddresses(ps *Problems) {
 	if _, err := forwarded.Parse(c.NFSProxies); err != nil {
 		ps.addf("nfs_proxies", "nfs_proxies: %v", err)
 	}
+	if host, port, _ := net.SplitHostPort(c.NFSAdvertise); c.NFSAdvertise != "" && (isWildcard(host) || port == "") {
+		ps.addf("nfs_advertise", "nfs_advertise %q is not a host:port that clients can dial, such as 10.0.0.5:2049", c.NFSAdvertise)
+	}
 	for i, peer := range c.Peers {
 		if host, _, err := net.SplitHostPort(peer); err != nil || host == "" {
 			ps.addf(fmt.Sprintf("peers[%d]", i), "peers: %q is not host:port", peer)

@@ -43,9 +43,12 @@ func (h fileHandler) viewNFSExport(f *catalog.Filesystem) (*client.NFSExport, er
 	if err != nil {
 		return nil, err
 	}
-	x := &client.NFSExport{Filesystem: f.Name, Enabled: settings.NFS, Rules: []client.NFSRule{}, OtherStatements: p.Others, Address: h.files.NFS.Addr}
+	x := &client.NFSExport{Filesystem: f.Name, Enabled: settings.NFS, Rules: []client.NFSRule{}, OtherStatements: p.Others, DenyStatements: p.Denials, Address: h.files.NFS.Addr}
 	for _, r := range p.Rules {
-		x.Rules = append(x.Rules, client.NFSRule{Network: r.Network.String(), ReadOnly: r.ReadOnly, Root: r.Root, AccessPoint: r.AccessPoint})
+		x.Rules = append(x.Rules, client.NFSRule{
+			Network: r.Network.String(), ReadOnly: r.ReadOnly, Root: r.Root, AccessPoint: r.AccessPoint,
+			Dangling: r.AccessPoint != "" && settings.AccessPoint(r.AccessPoint) == nil,
+		})
 	}
 	if x.Enabled {
 		x.MountCommand = export.MountCommand(x.Address, p.Path(f))

@@ -29,7 +29,8 @@ func showNFS(v *visit) (*ui.Page, error) {
 			mount = ui.Note(ui.Warning, "This node does not serve NFS. Ask your operator for the address of one that does.")
 		}
 		page.Actions = []ui.Link{primary("Allow a network", at+"/allow"), danger("End the export", at+"/revoke")}
-		page.Body = []any{otherStatements(x), ui.Card{Title: "Who may mount it", Body: rules}, ui.Card{Title: "Mount", Body: mount}}
+		denials := when(len(x.DenyStatements) > 0, ui.Note(ui.Warning, "These statements of the filesystem’s policy may refuse clients, which have no TLS: "+strings.Join(x.DenyStatements, ", ")+"."))
+		page.Body = []any{otherStatements(x), denials, ui.Card{Title: "Who may mount it", Body: rules}, ui.Card{Title: "Mount", Body: mount}}
 		return nil
 	})
 }

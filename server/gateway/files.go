@@ -80,6 +80,7 @@ func StartFiles(cfg FilesConfig) (*Files, error) {
 	var err error
 	f.API, err = efs.New(efs.Config{
 		Files: f.Catalog, IAM: cfg.IAM, Keys: cfg.Keys, Region: cfg.Region, Hosts: cfg.Hosts, Logger: cfg.Requests, Registerer: cfg.Registerer,
+		NFS: cfg.NFS.Advertise,
 	})
 	if err != nil {
 		return nil, err

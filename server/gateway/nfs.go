@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,8 +23,9 @@ type NFSConfig struct {
 	Addr string // empty: nowhere
 	// Fallback is tried if Addr has the standard port, and that is in use or privileged. Without
 	// one the process then runs without NFS: its host may have another node, or another NFS server.
-	Fallback string
-	Proxies  []string // see [nfs.Config]
+	Fallback  string
+	Proxies   []string // see [nfs.Config]
+	Advertise string   // that clients dial; empty: the listener's
 }
 
 // NFS is the NFS listener of a process. Its addresses are empty if there is none.
@@ -48,7 +50,7 @@ func (n *NFS) start(cfg *FilesConfig) error {
 		return nil
 	}
 	n.Bound = l.Addr().String()
-	n.Addr = dialable(n.Bound, cfg.Host)
+	n.Addr = cmp.Or(cfg.NFS.Advertise, dialable(n.Bound, cfg.Host))
 	n.server, err = nfs.Serve(l, nfs.Config{
 		Store: cfg.Store, Users: cfg.IAM, Audit: cfg.Audit, Region: cfg.Region, Key: cfg.Key, Proxies: proxies,
 		Traffic: &n.traffic, Clock: clustertime.Now, Logger: cfg.Logger, Registerer: cfg.Registerer,

@@ -144,6 +144,9 @@ func nfsAudience(x *client.NFSExport) (all []string) {
 		if r.AccessPoint != "" {
 			rights = append(rights, "only /"+plain(r.AccessPoint))
 		}
+		if r.Dangling {
+			rights = append(rights, "which was deleted")
+		}
 		all = append(all, fmt.Sprintf("%s (%s)", r.Network, strings.Join(rights, ", ")))
 	}
 	for _, name := range x.OtherStatements {
@@ -151,6 +154,9 @@ func nfsAudience(x *client.NFSExport) (all []string) {
 	}
 	if len(all) == 0 {
 		return []string{"nobody"}
+	}
+	for _, name := range x.DenyStatements {
+		all = append(all, "except as the policy statement "+plain(name)+" denies (NFS clients are anonymous and have no TLS)")
 	}
 	return all
 }

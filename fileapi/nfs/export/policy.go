@@ -19,6 +19,8 @@ type Policy struct {
 	Rules []Rule
 	// Others names the other statements that may admit anonymous clients.
 	Others []string
+	// Denials names those that may refuse them in spite of a rule.
+	Denials []string
 
 	fields map[string]json.RawMessage // of the document
 	rest   []any                      // the statements that are no rules
@@ -48,8 +50,13 @@ func ReadPolicy(f *catalog.Filesystem, s *catalog.Settings, region string) (*Pol
 			continue
 		}
 		p.rest = append(p.rest, statements[i])
-		if o.Effect == policy.Allow && (o.Everyone || o.NotPrincipal) {
-			p.Others = append(p.Others, cmp.Or(o.Sid, fmt.Sprintf("#%d", i+1)))
+		name := cmp.Or(o.Sid, fmt.Sprintf("#%d", i+1))
+		switch {
+		case !o.Everyone && !o.NotPrincipal:
+		case o.Effect == policy.Allow:
+			p.Others = append(p.Others, name)
+		default:
+			p.Denials = append(p.Denials, name)
 		}
 	}
 	return p, nil
