@@ -26,12 +26,16 @@ func (Machine) Kind() store.Kind { return store.KindTable }
 
 // Inspect implements [store.Machine].
 func (Machine) Inspect(cmd []byte) (frees bool, err error) {
-	_, b, err := decodeBatch(cmd)
+	partition, b, err := decodeBatch(cmd)
 	// Small conditional writes are leases and single-use tokens, which signing in and
 	// background deletions need.
 	token := len(b.If) > 0 && len(b.Add) == 0 && len(cmd) <= maxToken
-	return token || len(b.Put)+len(b.Add) == 0, err
+	return token || string(partition) == Essential || len(b.Put)+len(b.Add) == 0, err
 }
+
+// Essential names the partition of a table that can be written while the disks are full. It is for a bounded
+// amount of rows without which nothing could be deleted.
+const Essential = "\x01essential"
 
 // maxToken is the largest conditional write that runs while the disks are full, in bytes.
 const maxToken = 512

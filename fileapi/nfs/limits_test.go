@@ -80,7 +80,7 @@ func TestRecordsOfVanishedClientsAreRemoved(t *testing.T) {
 		for host := range 50 {
 			connect(50 + host)
 		}
-		records := must(table.Open(e.mem, "nfs-clients").Scan(ctx, "clients", table.Range{To: []byte("d")})).Rows
+		records := must(table.Open(e.mem, "nfs-clients").Scan(ctx, table.Essential, table.Range{To: []byte("d")})).Rows
 		require.GreaterOrEqual(t, len(records), 50)
 		require.Less(t, len(records), 100)
 	})

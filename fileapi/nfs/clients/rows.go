@@ -22,7 +22,7 @@ import (
 // its hostname, so otherwise cloned hosts would evict each other, and any host could evict another.
 const (
 	tableName = "nfs-clients"
-	partition = "clients"
+	partition = table.Essential // a client has to mount before it can delete
 )
 
 func recordKey(id ID) []byte { return binary.BigEndian.AppendUint64([]byte{'c'}, uint64(id)) }
