@@ -44,7 +44,7 @@ var nfsOps = [...]func() NFSOp{
 
 func (x *NFSReject) nfsOp() (uint8, Ino)  { return 0, x.Route }
 func (x *NFSCreate) nfsOp() (uint8, Ino)  { return 1, x.Dir }
-func (x *NFSOpen) nfsOp() (uint8, Ino)    { return 2, x.Ino }
+func (x *NFSOpen) nfsOp() (uint8, Ino)    { return 2, x.Route }
 func (x *NFSRelease) nfsOp() (uint8, Ino) { return 3, x.Ino }
 func (x *NFSLock) nfsOp() (uint8, Ino)    { return 4, x.Ino }
 func (x *Link) nfsOp() (uint8, Ino)       { return 5, x.Dir }

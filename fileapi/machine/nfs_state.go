@@ -55,12 +55,15 @@ func (o *Opening) Wire(c *wire.Coder) {
 type NFSOpen struct {
 	Caller
 	Ino Ino
+	// Route is Ino, or the directory in which it was looked up: a retransmission may find another file there.
+	Route Ino
 	Opening
 }
 
 func (x *NFSOpen) Wire(c *wire.Coder) {
 	x.Caller.Wire(c)
 	wire.Uvarint(c, &x.Ino)
+	wire.Uvarint(c, &x.Route)
 	x.Opening.Wire(c)
 }
 
@@ -107,22 +110,34 @@ func (x *NFSLock) Wire(c *wire.Coder) {
 	c.Require(x.Start <= x.End)
 }
 
+// MaxStretches bounds those of one [AskNFSMap].
+const MaxStretches = MaxFirstMaps
+
+// Stretch is a part of a file.
+type Stretch struct{ Off, Len uint64 }
+
 // AskNFSMap is [AskMap] for a caller who needs a state that allows reading, or the permission.
-// With a Len of 0 it only checks that the state is valid.
+// Without stretches it only checks that the state is valid.
 type AskNFSMap struct {
 	Caller
-	State StateID
-	Range AskMap
+	State     StateID
+	Ino       Ino
+	Stretches []Stretch
 }
 
 func (x *AskNFSMap) Wire(c *wire.Coder) {
 	x.Caller.Wire(c)
 	x.State.Wire(c)
-	x.Range.Wire(c)
+	wire.Uvarint(c, &x.Ino)
+	wire.List(c, &x.Stretches, MaxStretches, func(s *Stretch) {
+		wire.Upto(c, &s.Off, MaxSize)
+		wire.Upto(c, &s.Len, ChunkSize)
+	})
 }
 
-// NFSMap is [Client.Map] for an NFS client.
-func (c *Client) NFSMap(ctx context.Context, x *AskNFSMap) (*Map, error) {
-	var m Map
-	return &m, c.ask(ctx, x.Range.Ino, QueryNFSMap, x, &m)
+// NFSMap returns the map of the first stretch, and of as many more as fit into a reply.
+func (c *Client) NFSMap(ctx context.Context, x *AskNFSMap) ([]Map, error) {
+	var maps FirstMaps
+	err := c.ask(ctx, x.Ino, QueryNFSMap, x, &maps)
+	return maps.List, err
 }

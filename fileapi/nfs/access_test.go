@@ -58,6 +58,7 @@ func TestPolicyThatDemandsTLSKeepsNFSOut(t *testing.T) {
 		e.change(func(s *catalog.Settings) { s.Policy = &iam.ResourcePolicy{Text: tlsOnly} })
 		e.allow(export.Rule{Network: network})
 		require.Equal(t, nfserr.Access, failure(nfsclient.Connect(ctx, e.config("10.0.0.1"))))
+		require.Len(t, must(export.ReadPolicy(e.fs, must(e.fs.Settings()), region)).Denials, 1)
 	})
 }
 
@@ -149,5 +150,25 @@ func TestProxyProtocol(t *testing.T) {
 			require.ErrorIs(t, connect("10.0.1.1", "10.0.0.1", version), context.DeadlineExceeded, "it is no proxy")
 		}
 		require.ErrorIs(t, connect("10.9.9.9", "", 0), context.DeadlineExceeded, "a proxy must name its client")
+	})
+}
+
+func TestRevokedClientLosesItsLockAtTheSecondRenewal(t *testing.T) {
+	bubble(t, func(t *testing.T, e *env) {
+		rule := export.Rule{Network: must(export.ParseNetwork("10.0.1.1")), Root: true}
+		revoke := export.Update{Revoke: []netip.Prefix{rule.Network}}
+		e.allow(rule)
+		holder := must(e.mount("10.0.1.1").Open(ctx, "f", os.O_RDWR|os.O_CREATE))
+		waiter := must(e.mount("10.0.0.1").Open(ctx, "f", os.O_RDWR))
+		renew := func() { e.idle(time.Second, holder.Node, waiter.Node) }
+		require.NoError(t, errors.Join(holder.Lock(ctx), e.update(e.fs, revoke)))
+		renew()
+		e.allow(rule)
+		renew()
+		require.NoError(t, e.update(e.fs, revoke))
+		renew()
+		require.Equal(t, nfserr.Denied, waiter.Lock(ctx))
+		renew()
+		require.NoError(t, waiter.Lock(ctx))
 	})
 }

@@ -72,6 +72,9 @@ func applyUnless(ctx context.Context, c *compound, f *file, x *machine.NFS, err 
 	*x.Op.Sender() = f.who
 	c.current.forgetAttr()
 	c.saved.forgetAttr()
+	if err == nil && acquires(x.Op) {
+		err = c.session.client.Acquire(ctx, f.lease)
+	}
 	if err == nil {
 		out, err = send(ctx, named, f.rows, x)
 	}
@@ -86,6 +89,19 @@ func applyUnless(ctx context.Context, c *compound, f *file, x *machine.NFS, err 
 		return nil, nfserr.Status(out.Rejected)
 	}
 	return out, err
+}
+
+// acquires reports whether an operation may add an open or a lock.
+func acquires(op machine.NFSOp) bool {
+	switch op := op.(type) {
+	case *machine.NFSOpen:
+		return true
+	case *machine.NFSCreate:
+		return op.Open.Access != 0
+	case *machine.NFSLock:
+		return !op.Unlock && !op.Dequeue
+	}
+	return false
 }
 
 // send sends a command, and recalls the leases that are in its way.

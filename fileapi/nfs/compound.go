@@ -42,6 +42,7 @@ type compound struct {
 
 	session        *session // nil before SEQUENCE
 	current, saved *file    // nil: there is none
+	repeated       bool     // some of its commands may have been sent before
 	unpaced        []payment
 }
 
@@ -134,6 +135,7 @@ func (c *compound) run(ctx context.Context, number nfsv4.NfsOpnum4) error {
 		c.op.commands = 0
 		c.out.Rewind(start)
 		err := op.handler(ctx, c)
+		c.repeated = c.repeated || repeatable(err)
 		if s := c.session; repeatable(err) && s != nil && s.client.Abandoned(s.id, s.slot, s.sequence) {
 			return nfserr.SeqMisordered // nobody reads it
 		}

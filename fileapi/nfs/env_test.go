@@ -172,8 +172,10 @@ type node struct {
 	full     atomic.Bool                // blobs are refused
 	noTable  atomic.Bool                // the group of the client records is away
 	lagging  atomic.Pointer[store.Name] // what its copy of the registry still has
+	crowded  atomic.Bool                // all sessions hold as much as they may
+	maps     atomic.Int64               // counts the queries of reads
 	commands atomic.Int64
-	delay    atomic.Int64 // of the next named command, which then arrives whatever has happened
+	delay    atomic.Int64 // of the next named command, which then arrives whatever has happened, or of the reply to such a query
 }
 
 func (n *node) reach(ctx context.Context, ns store.NS) error {
@@ -186,6 +188,13 @@ func (n *node) reach(ctx context.Context, ns store.NS) error {
 func (n *node) Ask(ctx context.Context, ns store.NS, key, query []byte) ([]byte, error) {
 	if err := n.reach(ctx, ns); err != nil {
 		return nil, err
+	}
+	if _, op := machine.OpenMessage(query); op == machine.QueryHoldings && n.crowded.Load() {
+		return machine.Encode(&machine.Holdings{Open: clients.MaxHeld - 1, Locked: 1}), nil
+	}
+	if _, op := machine.OpenMessage(query); op == machine.QueryNFSMap {
+		n.maps.Add(1)
+		defer time.Sleep(time.Duration(n.delay.Swap(0)))
 	}
 	return n.Store.Ask(ctx, ns, key, query)
 }

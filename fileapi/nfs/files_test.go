@@ -146,6 +146,22 @@ func TestTrash(t *testing.T) {
 	})
 }
 
+func TestTrashHasTheNameBeforeASillyRename(t *testing.T) {
+	bubble(t, func(t *testing.T, e *env) {
+		require.NoError(t, e.files.SetTrash(ctx, e.fs, time.Hour))
+		root := e.mount("10.0.0.1")
+		f := must(root.Open(ctx, "f", os.O_RDWR|os.O_CREATE))
+		silly, similar := fmt.Sprintf(".nfs%016x00000001", uint64(inode(f.Node))), fmt.Sprintf(".nfs%024x", 1)
+		require.NoError(t, errors.Join(root.Rename(ctx, "f", root, similar), root.Rename(ctx, similar, root, "f")))
+		require.NoError(t, root.Rename(ctx, "f", root, silly))
+		require.Empty(t, must(root.List(ctx)))
+		require.NoError(t, errors.Join(f.WriteAt(ctx, []byte("kept"), 0), f.Close(ctx)))
+		must(e.files.Restore(ctx, e.fs, catalog.RestoreOptions{Path: "/f"}))
+		require.NoError(t, root.Rename(ctx, "f", root, silly), "it is not open")
+		require.Equal(t, "kept", string(must(root.ReadFile(ctx, silly))))
+	})
+}
+
 func TestQuota(t *testing.T) {
 	bubble(t, func(t *testing.T, e *env) {
 		dir := must(e.mount("10.0.0.1").Mkdir(ctx, "d", 0o755))

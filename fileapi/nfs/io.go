@@ -37,9 +37,8 @@ func read(ctx context.Context, c *compound) error {
 	if err != nil {
 		return err
 	}
-	data, eof, err := content.Read(ctx, c.cfg.Store, f.rows, &machine.AskNFSMap{
-		Caller: f.who, State: state, Range: machine.AskMap{Ino: f.ino, Off: min(args.Offset, machine.MaxSize), Len: uint64(room)},
-	})
+	q := machine.AskNFSMap{Caller: f.who, State: state, Ino: f.ino}
+	data, eof, err := c.reader.Read(ctx, f.export.Key.FS, q, machine.Stretch{Off: min(args.Offset, machine.MaxSize), Len: uint64(room)})
 	if err != nil {
 		return checkLease(ctx, c, f, err)
 	}

@@ -1,6 +1,7 @@
 package nfs
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math/rand/v2"
@@ -100,11 +101,10 @@ func open(ctx context.Context, c *compound) error {
 	if err != nil {
 		return err
 	}
-	if q.Access&machine.MayWrite != 0 && c.current.readOnly() {
-		return nfserr.ROFS
-	}
 	var out *machine.Outcome
 	switch {
+	case q.Access&machine.MayWrite != 0 && c.current.readOnly():
+		out, err = refuseOpen(ctx, c, nfserr.ROFS)
 	case q.create != nil:
 		out, err = openOrCreate(ctx, c, q)
 	case q.name != "":
@@ -124,25 +124,37 @@ func open(ctx context.Context, c *compound) error {
 }
 
 func openFile(ctx context.Context, c *compound, f *file, q *openRequest) (*machine.Outcome, error) {
-	return apply(ctx, c, f, &machine.NFS{Op: &machine.NFSOpen{Ino: f.ino, Opening: q.Opening}})
+	return apply(ctx, c, f, &machine.NFS{Op: &machine.NFSOpen{Ino: f.ino, Route: c.current.ino, Opening: q.Opening}})
+}
+
+// refuseOpen fails an OPEN before its command, unless an earlier copy of the request has opened a file.
+// The client would never close that one.
+func refuseOpen(ctx context.Context, c *compound, refusal error) (*machine.Outcome, error) {
+	if !c.repeated || repeatable(refusal) {
+		return nil, refusal
+	}
+	return applyUnless(ctx, c, c.current, &machine.NFS{Op: &machine.NFSOpen{Route: c.current.ino}}, refusal)
 }
 
 // openByName looks the name up first, so that searching a path for a file commits nothing.
-func openByName(ctx context.Context, c *compound, q *openRequest) (*machine.Outcome, error) {
+func openByName(ctx context.Context, c *compound, q *openRequest) (out *machine.Outcome, err error) {
+	var missing error
 	for range maxReplaced {
-		f, err := child(ctx, c, q.name)
-		if err != nil {
-			return nil, err
+		var f *file
+		f, missing = child(ctx, c, q.name)
+		if missing == nil {
+			_, missing = f.expect(ctx, machine.TypeFile)
 		}
-		if _, err := f.expect(ctx, machine.TypeFile); err != nil {
-			return nil, err
+		if missing == nil {
+			out, err = openFile(ctx, c, f, q)
+		} else {
+			out, err = refuseOpen(ctx, c, missing)
 		}
-		out, err := openFile(ctx, c, f, q)
-		if !errors.Is(err, nfserr.Stale) {
+		if !errors.Is(err, nfserr.Stale) || missing != nil && !c.repeated {
 			return out, err
 		}
 	}
-	return nil, nfserr.Delay
+	return nil, cmp.Or[error](missing, nfserr.Delay)
 }
 
 func openOrCreate(ctx context.Context, c *compound, q *openRequest) (out *machine.Outcome, err error) {

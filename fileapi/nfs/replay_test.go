@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/fileapi/nfs/clients"
+	"github.com/cairn-storage/cairn/fileapi/nfs/export"
 	"github.com/cairn-storage/cairn/fileapi/nfs/nfsclient"
 	"github.com/cairn-storage/cairn/fileapi/nfs/nfserr"
 )
@@ -192,4 +193,38 @@ func TestClientsGoOnWithoutTheirRecords(t *testing.T) {
 		require.WithinDuration(t, time.Now(), must(e.rows.Sessions(ctx, 0, 1)).List[0].Renewed.Std(), clients.LeaseTime)
 		require.NoError(t, f.Unlock(ctx))
 	})
+}
+
+func TestRetransmittedOpenGetsTheFileThatItHasOpened(t *testing.T) {
+	for name, change := range map[string]func(e *env, a, b nfsclient.Node) error{
+		"removed":  func(_ *env, a, _ nfsclient.Node) error { return a.Remove(ctx, "f") },
+		"replaced": func(_ *env, a, b nfsclient.Node) error { return b.Rename(ctx, "f", a, "f") },
+		"read-only": func(e *env, _, _ nfsclient.Node) error {
+			e.allow(export.Rule{Network: network, ReadOnly: true})
+			return nil
+		},
+	} {
+		bubble(t, func(t *testing.T, e *env) {
+			other := e.mount("10.0.0.2")
+			a, b := must(other.Mkdir(ctx, "a", 0o755)), must(other.Mkdir(ctx, "b", 0o755))
+			e.split("a", "b")
+			require.NoError(t, errors.Join(a.WriteFile(ctx, "f", nil), b.WriteFile(ctx, "f", nil)))
+			first := inode(must(a.Lookup(ctx, "f")))
+			opening := false
+			dir := must(e.mountLossy(func() bool {
+				if opening {
+					require.NoError(t, change(e, a, b))
+				}
+				return opening
+			}).Lookup(ctx, "a"))
+			opening = true
+			f := must(dir.Open(ctx, "f", os.O_RDWR))
+			opening = false
+			require.Equal(t, first, inode(f.Node), name)
+			require.NoError(t, f.Close(ctx), name)
+			if name == "replaced" {
+				require.Empty(t, must(dir.ReadFile(ctx, "f")), "a file of another range than its directory")
+			}
+		})
+	}
 }

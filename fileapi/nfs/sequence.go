@@ -51,7 +51,9 @@ func sequence(ctx context.Context, c *compound) error {
 	result := nfsv4.Sequence4resok{
 		SrSessionid: s.ID, SrSequenceid: args.SaSequenceid, SrSlotid: args.SaSlotid, SrHighestSlotid: s.Slots - 1, SrTargetHighestSlotid: s.Slots - 1,
 	}
-	if client.TakeLost() {
+	resent, tell := c.call.Shared.(*connection).note(c.session, client.LostLeases())
+	c.repeated = resent
+	if tell {
 		result.SrStatusFlags = nfsv4.SEQ4_STATUS_EXPIRED_SOME_STATE_REVOKED
 	}
 	c.out.Put(&result)

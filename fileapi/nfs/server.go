@@ -51,6 +51,7 @@ type Server struct {
 	exports   *export.Table
 	clients   *clients.Registry
 	limits    *qos.Limits
+	reader    *content.Reader
 	compactor *content.Compactor
 	metrics   *metrics
 	tasks     *tasks
@@ -75,9 +76,11 @@ func Serve(l net.Listener, cfg Config) (*Server, error) {
 		Files: catalog.New(cfg.Store, cfg.Logger), Guard: s.guard, Audit: cfg.Audit, Region: cfg.Region, Clock: cfg.Clock, Logger: cfg.Logger,
 	})
 	s.clients = clients.NewRegistry(cfg.Store, s.exports, cfg.Clock)
+	s.reader = content.NewReader(cfg.Store)
 	s.compactor = content.NewCompactor(cfg.Store, s.tasks.start)
 	s.rpc = oncrpc.Serve(l, oncrpc.Config{
 		Program: program, Version: majorVersion, Proxies: cfg.Proxies, Known: s.known, Logger: cfg.Logger,
+		NewShared:  func() any { return &connection{} },
 		Procedures: []func(context.Context, *oncrpc.Call) error{s.null, s.compound},
 	})
 	if err := s.metrics.register(cfg.Registerer, s.rpc.Connections); err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/nfs/clients"
 	"github.com/cairn-storage/cairn/fileapi/nfs/nfsclient"
 	"github.com/cairn-storage/cairn/fileapi/nfs/nfserr"
 )
@@ -88,6 +89,14 @@ func TestSilentClientLosesItsLockAndIsFenced(t *testing.T) {
 		require.Equal(t, nfserr.Expired, failure(silent.ReadAt(ctx, make([]byte, 1), 0)))
 		require.NoError(t, root.Client.Do(ctx, freeOp(silent.LockState)))
 		require.Empty(t, must(root.ReadFile(ctx, "f")), "the mount goes on")
+
+		root.Client.Abandon() // the reply that told it may have been lost
+		for i, want := range []uint32{nfsv4.SEQ4_STATUS_EXPIRED_SOME_STATE_REVOKED, 0} {
+			var result nfsv4.Sequence4resok
+			args := nfsv4.Sequence4args{SaSessionid: root.Client.Session(), SaSequenceid: uint32(100 + i)}
+			require.NoError(t, root.Client.DoAlone(ctx, nfsclient.NewOp(nfsv4.OP_SEQUENCE, &args, &result)))
+			require.Equal(t, want, result.SrStatusFlags)
+		}
 	})
 }
 
@@ -104,12 +113,38 @@ func TestOpenFileOutlivesItsName(t *testing.T) {
 			require.NoError(t, other.Remove(ctx, "f"))
 			e.idle(5*time.Minute, root, other)
 			require.Equal(t, 50_000, must(f.ReadAt(ctx, make([]byte, 60_000), 0)))
+			again, err := f.Open(ctx, "", os.O_RDONLY)
+			if remover == "another" {
+				require.Equal(t, nfserr.Stale, err, "the client has to look the name up again")
+			} else {
+				require.NoError(t, err)
+				require.NoError(t, again.Close(ctx))
+			}
 			require.NoError(t, f.Close(ctx))
 			require.Equal(t, nfserr.Stale, failure(f.Open(ctx, "", os.O_RDONLY)))
 			e.idle(time.Minute, root, other)
 			require.Equal(t, nfserr.Stale, failure(f.Stat(ctx)), "it was freed")
 		})
 	}
+}
+
+func TestOpensAndLocksAreLimited(t *testing.T) {
+	bubble(t, func(t *testing.T, e *env) {
+		root := e.mount("10.0.0.1")
+		f := must(root.Open(ctx, "f", os.O_RDWR|os.O_CREATE))
+		e.nodes[0].crowded.Store(true)
+		for range clients.CountEvery - 2 {
+			require.NoError(t, f.Lock(ctx))
+		}
+		require.Equal(t, nfserr.NoSpc, f.Lock(ctx))
+		require.Equal(t, nfserr.NoSpc, root.WriteFile(ctx, "f", nil))
+		require.Equal(t, nfserr.NoSpc, root.WriteFile(ctx, "g", nil))
+		require.NoError(t, e.mount("10.0.0.2").WriteFile(ctx, "g", nil))
+		require.NoError(t, errors.Join(f.WriteAt(ctx, []byte("x"), 0), f.Unlock(ctx), f.Close(ctx)))
+		e.nodes[0].crowded.Store(false)
+		time.Sleep(time.Second)
+		require.NoError(t, root.WriteFile(ctx, "f", nil))
+	})
 }
 
 func TestStateidsAreChecked(t *testing.T) {

@@ -118,7 +118,7 @@ func testState(ctx context.Context, c *compound, s nfsv4.Stateid4) error {
 	if err != nil {
 		return err
 	}
-	_, err = f.rows.NFSMap(ctx, &machine.AskNFSMap{Caller: f.who, State: id, Range: machine.AskMap{Ino: f.ino}})
+	_, err = f.rows.NFSMap(ctx, &machine.AskNFSMap{Caller: f.who, State: id, Ino: f.ino})
 	return checkLease(ctx, c, f, err)
 }
 

@@ -113,7 +113,7 @@ func rowFormats() []wiretest.Format {
 		rowFormat("entry", &machine.EntryRec{Ino: machine.Root + 1, Typ: machine.TypeFile, Cookie: 3}), rowFormat("order", &machine.OrderRec{Ino: machine.Root + 1, Typ: machine.TypeFile, Name: "name"}),
 		rowFormat("parent", &machine.CountRec{Names: 2}), rowFormat("chunk", testChunk()), rowFormat("blob", &blobRec{1, 2, 3, 4}),
 		rowFormat("value", &machine.ValueRec{Value: []byte("value")}), rowFormat("mark", &mark{}),
-		rowFormat("NFS states", &statesRec{[]state{
+		rowFormat("NFS states", &statesRec{removed: true, list: []state{
 			{StateID: machine.StateID{Number: 1, Seq: 2}, owner: 3, access: machine.MayRead, verifier: 5}, {StateID: machine.StateID{Number: 6, Seq: 7}, owner: 8, parent: 1},
 		}}),
 		rowFormat("locks", &lockRec{[]machine.Lock{testLock}, []machine.Lock{testLock, testLock}}),
@@ -208,7 +208,7 @@ var samples = map[machine.Opcode]machine.Wirer{
 		Make: machine.Make{Caller: testWho, Dir: machine.Root, Name: "name", Type: machine.TypeFile, Mode: 0o644},
 		Then: machine.SetAttr{Caller: testWho, Set: machine.SetSize, Size: 3}, Open: machine.Opening{Owner: 4, Access: machine.MayRead, Number: 5, Verifier: 6, Tiered: true},
 	}},
-	machine.QueryNFSMap: &machine.AskNFSMap{Caller: testWho, State: machine.StateID{Number: 1, Seq: 2}, Range: machine.AskMap{Ino: machine.Root + 1, Off: 2, Len: 3}},
+	machine.QueryNFSMap: &machine.AskNFSMap{Caller: testWho, State: machine.StateID{Number: 1, Seq: 2}, Ino: machine.Root + 1, Stretches: []machine.Stretch{{Off: 2, Len: 3}}},
 
 	machine.OpDivide: &machine.Divide{}, machine.OpReserveIn: &machine.ReserveIn{Session: 1, Region: machine.RegionSize, Count: 32}, machine.QueryLayout: &machine.AskLayout{},
 	machine.OpSurvey: &machine.Survey{Sweep: true}, machine.OpTidy: &machine.Tidy{ReapPlan: machine.ReapPlan{Session: 1, Before: 2, Snapshot: 3, Now: 300}}, machine.OpConclude: &machine.Conclude{ReapPlan: machine.ReapPlan{Session: 1, Before: 2, Snapshot: 3, Now: 300}, Waiting: true},

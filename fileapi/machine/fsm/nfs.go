@@ -2,6 +2,8 @@ package fsm
 
 import (
 	"errors"
+	"fmt"
+	"strings"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/store"
@@ -39,7 +41,7 @@ func runNFSOp(x *machine.NFS, c *change, out *machine.Outcome) error {
 		err := nfsRemove(op, c)
 		return reportDirectory(c, op.Dir, &out.Dir, err)
 	case *machine.Rename:
-		_, err := applyRename(op, c)
+		err := nfsRename(op, c)
 		err = reportDirectory(c, op.Dir, &out.Dir, err)
 		return reportDirectory(c, op.ToDir, &out.ToDir, err)
 	case *machine.SetAttr:
@@ -131,6 +133,33 @@ func nfsRemove(x *machine.Remove, c *change) error {
 	return err
 }
 
+func nfsRename(x *machine.Rename, c *change) error {
+	silly, err := isSillyRename(x, c)
+	if err != nil {
+		return err
+	}
+	if silly { // the open keeps the file, and the trash gets its real name
+		return nfsRemove(&machine.Remove{Caller: x.Caller, Dir: x.Dir, Name: x.Name}, c)
+	}
+	_, err = applyRename(x, c)
+	return err
+}
+
+// isSillyRename reports whether Linux hides an open file that a program has removed or replaced. The new name
+// is ".nfs", the inode number in 16 digits, and a counter in 8.
+func isSillyRename(x *machine.Rename, c *change) (bool, error) {
+	digits, hidden := strings.CutPrefix(x.ToName, ".nfs")
+	if !hidden || len(digits) != 24 || x.Dir != x.ToDir {
+		return false, nil
+	}
+	p, err := c.place(x.Dir, x.Name)
+	if err != nil || p.EntryRec == nil || digits[:16] != fmt.Sprintf("%016x", uint64(p.Ino)) {
+		return false, err
+	}
+	states, err := loadStates(c.view, p.Ino, x.Session)
+	return len(states.list) > 0, err
+}
+
 func nfsSetAttr(x *machine.SetAttr, id machine.StateID, c *change, out *machine.Outcome) error {
 	x.Opened = id.Number != 0
 	if _, err := writable(c, x.Ino, id); err != nil {
@@ -187,28 +216,42 @@ func writable(c *change, ino machine.Ino, id machine.StateID) (*inode, error) {
 }
 
 func readNFSMap(x *machine.AskNFSMap, v view) (machine.Wirer, error) {
-	states, err := loadStates(v, x.Range.Ino, x.Session)
-	if err != nil {
+	if err := mayReadOverNFS(x, v); err != nil {
 		return nil, err
 	}
-	if x.State.Number != 0 {
-		if err := v.alive(x.Session); err != nil {
-			return nil, err
-		}
-		s, err := states.find(x.State)
+	out, size := &machine.FirstMaps{}, 0
+	for _, s := range x.Stretches {
+		reply, err := v.answer(&machine.AskMap{Ino: x.Ino, Off: s.Off, Len: s.Len})
 		if err != nil {
 			return nil, err
 		}
-		if x.Range.Len == 0 || states.allows(s, machine.MayRead) == nil {
-			return v.answer(&x.Range)
+		m := reply.(*machine.Map)
+		out.List = append(out.List, *m)
+		size += m.Bytes()
+		if size > machine.PageBytes {
+			break
 		}
 	}
-	a, err := mayOpen(v, &x.Caller, x.Range.Ino, machine.MayRead)
-	if err == nil {
-		err = states.reaches(a)
-	}
+	return out, nil
+}
+
+func mayReadOverNFS(x *machine.AskNFSMap, v view) error {
+	states, err := loadStates(v, x.Ino, x.Session)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return v.answer(&x.Range)
+	if x.State.Number != 0 {
+		if err := v.alive(x.Session); err != nil {
+			return err
+		}
+		s, err := states.find(x.State)
+		if err != nil || len(x.Stretches) == 0 || states.allows(s, machine.MayRead) == nil {
+			return err
+		}
+	}
+	a, err := mayOpen(v, &x.Caller, x.Ino, machine.MayRead)
+	if err != nil {
+		return err
+	}
+	return states.reaches(a)
 }

@@ -19,8 +19,10 @@ func nfsOpen(x *machine.NFSOpen, c *change, out *machine.Outcome) error {
 	if err != nil {
 		return err
 	}
-	if err := states.reaches(a); err != nil {
-		return err
+	// A client opens the file that it has cached under a name, and looks the name up again only if that is stale.
+	// If it has removed the name itself, it means this very file, as in /proc/self/fd.
+	if a.Links == 0 && !states.removed {
+		return stale(x.Ino)
 	}
 	out.Attr = *a
 	out.State = states.open(&x.Opening)
@@ -64,14 +66,18 @@ func openable(a *machine.Attr) error {
 	return (&machine.InodeRec{Attr: *a}).Regular()
 }
 
-// openOverNFS reports whether the command is that of an NFS client which has the inode open. A mount
-// says so in its command.
-func openOverNFS(c *change, n machine.Ino) (bool, error) {
+// markRemovedOverNFS records that an NFS client removes the last name of an inode that it has open, and reports
+// whether that is so. A mount says so in its command.
+func markRemovedOverNFS(c *change, n machine.Ino) (bool, error) {
 	if _, nfs := c.cmd.(*machine.NFS); !nfs {
 		return false, nil
 	}
 	states, err := loadStates(c.view, n, c.who.Session)
-	return len(states.list) > 0, err
+	if err != nil || len(states.list) == 0 {
+		return false, err
+	}
+	states.removed = true
+	return true, putStates(c, n, states)
 }
 
 func nfsRelease(x *machine.NFSRelease, id machine.StateID, c *change, out *machine.Outcome) error {
@@ -94,7 +100,11 @@ func nfsRelease(x *machine.NFSRelease, id machine.StateID, c *change, out *machi
 		out.State = s.advance()
 		return putStates(c, x.Ino, states)
 	}
+	noLockOwners := len(states.list) == 1
 	states.remove(s.Number)
+	if noLockOwners {
+		return putStates(c, x.Ino, states)
+	}
 	released, err := releaseOwnerless(c, x.Ino, states)
 	if err != nil {
 		return err

@@ -10,8 +10,11 @@ import (
 
 // statesRec is the row of ColOpen if its session is that of an NFS client.
 //
-// Format 1: u8 format | uvarint states, each uvarint number, seq, owner, parent, access, verifier.
-type statesRec struct{ list []state }
+// Format 1: u8 format | uvarint states, each uvarint number, seq, owner, parent, access, verifier | u8 removed.
+type statesRec struct {
+	list    []state
+	removed bool // the session itself has removed the file's last name
+}
 
 // state is an open of a file, or a lock owner under such an open. The locks are in ColLock.
 type state struct {
@@ -38,6 +41,7 @@ func (r *statesRec) Wire(c *wire.Coder) {
 		wire.Uvarint(c, &s.access)
 		wire.Uvarint(c, &s.verifier)
 	})
+	c.Bool(&r.removed)
 }
 
 func loadStates(v view, n machine.Ino, s machine.SessionID) (*statesRec, error) {

@@ -15,6 +15,10 @@ func (c *change) abandon(x *inode, p *place, open bool) error {
 	if open {
 		c.opened(x.Ino, c.who.Session)
 	}
+	recorded, err := markRemovedOverNFS(c, x.Ino)
+	if err != nil {
+		return err
+	}
 	if err := c.uncount(x); err != nil {
 		return err
 	}
@@ -26,10 +30,6 @@ func (c *change) abandon(x *inode, p *place, open bool) error {
 	own := uint64(1)
 	if c.who.Session == 0 {
 		own = 0
-	}
-	recorded, err := openOverNFS(c, x.Ino)
-	if err != nil {
-		return err
 	}
 	// What a directory counts may be on its way still; see vacate.
 	if !open && !recorded && !c.layout.Split && c.fs.sessions == own && !c.fs.lingering && x.Size <= freeNow*machine.ChunkSize && x.Below == (machine.Usage{}) {

@@ -28,7 +28,6 @@ type Client struct {
 
 	id       ID
 	registry *Registry
-	lost     atomic.Bool // a lease has expired, and the client was not told
 
 	mu      sync.Mutex
 	record  *Record                // immutable
@@ -36,13 +35,14 @@ type Client struct {
 	changes uint64                 // counts the invalidations
 	slots   map[SessionID][]uint32 // the newest sequence numbers that this node has seen
 	renewed time.Time              // when the last renewal began
+	uses    map[uint16]*leaseUse   // by the number of the lease
 }
 
 // Find returns a session with its client.
 func (g *Registry) Find(ctx context.Context, id SessionID) (*Client, *Session, error) {
 	c := g.cache.get(id.Client())
 	if c == nil {
-		c = &Client{id: id.Client(), registry: g, slots: map[SessionID][]uint32{}}
+		c = &Client{id: id.Client(), registry: g, slots: map[SessionID][]uint32{}, uses: map[uint16]*leaseUse{}}
 	}
 	r, err := c.recordWith(ctx, func(r *Record) bool { return r.session(id) != nil })
 	if err != nil {
@@ -83,6 +83,7 @@ func (c *Client) recordWith(ctx context.Context, has func(*Record) bool) (*Recor
 	if c.changes == changes {
 		c.record, c.read = r, now
 		maps.DeleteFunc(c.slots, func(id SessionID, _ []uint32) bool { return r.session(id) == nil })
+		maps.DeleteFunc(c.uses, func(n uint16, _ *leaseUse) bool { return r.leaseNumbered(n) == nil })
 	}
 	return r, nil
 }
@@ -123,5 +124,12 @@ func (c *Client) Abandoned(id SessionID, slot, sequence uint32) bool {
 	return c.slots[id] != nil && c.slots[id][slot] > sequence
 }
 
-// TakeLost reports whether the client has lost a lease since the last call.
-func (c *Client) TakeLost() bool { return c.lost.Swap(false) }
+// LostLeases returns a number that changes whenever the client loses a lease. It is 0 at first.
+func (c *Client) LostLeases() uint16 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.record == nil {
+		return 0
+	}
+	return c.record.lastLease - uint16(len(c.record.leases))
+}

@@ -96,7 +96,6 @@ func (c *Client) Lease(ctx context.Context, number uint16) (*Lease, error) {
 
 // Detach forgets a lease whose session or export has ended.
 func (c *Client) Detach(ctx context.Context, l *Lease) error {
-	c.lost.Store(true)
 	_, err := c.registry.update(ctx, c.id, func(_ *txn, r *Record) error {
 		r.leases = slices.DeleteFunc(r.leases, func(other Lease) bool { return other == *l })
 		return nil
@@ -146,7 +145,7 @@ func (c *Client) Renew(ctx context.Context, from netip.Addr) error {
 func (c *Client) renew(ctx context.Context, l *Lease, from netip.Addr) error {
 	rows := machine.NewClient(c.registry.rows, l.Export.FS)
 	_, err := c.registry.exports.Open(ctx, l.Export, from)
-	if errors.Is(err, nfserr.Stale) {
+	if c.useOf(l).revoked(err) || errors.Is(err, nfserr.Stale) {
 		closeSession(ctx, rows, l.Session)
 		return c.Detach(ctx, l)
 	}

@@ -12,32 +12,8 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-const (
-	// maxMoved is how often a read asks where the bytes are now, when blobs are gone.
-	maxMoved = 5
-	// parallelGets bounds the blobs that one read fetches at a time.
-	parallelGets = 8
-)
-
-// Read returns the bytes of a range, or of its beginning, and whether the file ends with them. The
-// caller must release them.
-func Read(ctx context.Context, blobs store.Blobs, rows *machine.Client, q *machine.AskNFSMap) (data *store.Bytes, eof bool, err error) {
-	defer blobs.Reading()()
-	off := q.Range.Off
-	for range maxMoved {
-		var m *machine.Map
-		m, err = rows.NFSMap(ctx, q)
-		if err != nil {
-			return nil, false, err
-		}
-		end := max(off, min(m.Next, m.Size))
-		data, err = fetch(ctx, blobs, within(m, off, end), int(end-off))
-		if !store.Is(err, store.KindNotFound) {
-			return data, end >= m.Size, err
-		}
-	}
-	return nil, false, &store.Error{Op: "read file", Kind: store.KindCorrupt, Resource: q.Range.Ino.String(), Err: err}
-}
+// parallelGets bounds the blobs that one read fetches at a time.
+const parallelGets = 8
 
 // within returns the parts of a map's extents in [off, end), with offsets relative to off.
 func within(m *machine.Map, off, end uint64) (parts []machine.Extent) {

@@ -37,6 +37,8 @@ type Call struct {
 	Size    int // of the record; if it exceeds [MaxRecord], Args is cut short
 	Args    xdr.Reader
 	Reply   xdr.Writer
+	// Shared is the same for all calls of a connection; see [Config.NewShared].
+	Shared any
 	// HangUp closes the connection. Any goroutine may call it at any time.
 	HangUp func(cause error)
 

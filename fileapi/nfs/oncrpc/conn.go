@@ -25,6 +25,7 @@ const (
 // conn is a client's connection. One goroutine reads from it.
 type conn struct {
 	cfg     *Config
+	workers workers
 	socket  net.Conn
 	in      *bufio.Reader
 	address netip.Addr
@@ -39,14 +40,17 @@ type conn struct {
 func (c *conn) run(ctx context.Context) {
 	var calls sync.WaitGroup
 	defer calls.Wait()
+	shared := c.cfg.NewShared()
 	for {
-		call := &Call{Address: c.address, HangUp: c.hangUp, charge: charge{share: c.share}}
+		call := &Call{Address: c.address, Shared: shared, HangUp: c.hangUp, charge: charge{share: c.share}}
 		if err := c.receive(ctx, call); err != nil {
 			call.finish()
 			c.hangUp(err)
 			return
 		}
-		calls.Go(func() {
+		calls.Add(1)
+		c.workers.start(func() {
+			defer calls.Done()
 			defer call.finish()
 			if err := c.answer(ctx, call); err != nil {
 				c.hangUp(err)

@@ -48,14 +48,17 @@ type Config struct {
 	Proxies []netip.Prefix
 	// Known reports whether a client deserves memory of the pools. The calls of others run one at a time
 	// and are cut short, which leaves enough to refuse them.
-	Known  func(context.Context, netip.Addr) bool
-	Logger *slog.Logger
+	Known func(context.Context, netip.Addr) bool
+	// NewShared returns the state that the procedures keep for a connection.
+	NewShared func() any
+	Logger    *slog.Logger
 }
 
 // Server serves the connections of a listener.
 type Server struct {
 	cfg         Config
 	listener    net.Listener
+	workers     workers
 	budget      *budget
 	connections atomic.Int64
 	stop        context.CancelFunc
@@ -65,7 +68,10 @@ type Server struct {
 // Serve accepts connections until [Server.Close].
 func Serve(l net.Listener, cfg Config) *Server {
 	ctx, stop := context.WithCancel(context.Background())
-	s := &Server{cfg: cfg, listener: l, budget: newBudget(), stop: stop}
+	s := &Server{cfg: cfg, listener: l, budget: newBudget(), workers: make(workers), stop: stop}
+	for range keptWorkers {
+		s.running.Go(func() { s.workers.serve(ctx) })
+	}
 	s.running.Go(func() { s.accept(ctx) })
 	return s
 }
@@ -115,7 +121,7 @@ func (s *Server) serve(ctx context.Context, socket net.Conn) error {
 		return err
 	}
 	defer s.budget.leave(address)
-	c := &conn{cfg: &s.cfg, socket: socket, in: in, address: address, share: share, hangUp: hangUp, first: make(chan struct{}, 1)}
+	c := &conn{cfg: &s.cfg, workers: s.workers, socket: socket, in: in, address: address, share: share, hangUp: hangUp, first: make(chan struct{}, 1)}
 	c.run(ctx)
 	return context.Cause(ctx)
 }
