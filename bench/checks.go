@@ -45,6 +45,7 @@ var checks = []check{
 		{What: "Console: ms for the overview of 1,000 simulated nodes", Target: 200},
 		{What: "Console: KB of a first visit to that overview", Target: 200},
 	}},
+	nfsStreamCheck,
 	statusCheck,
 	roundTripCheck,
 	loadedTripCheck,

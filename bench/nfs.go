@@ -24,6 +24,23 @@ var nfsGroup = group{setups: []setup{cairnOne, {"NFS-Ganesha", startGanesha}}, r
 	{"nfs-create", "NFS, create a file of 4 KiB, queue 8", 3, overNFS(createOverNFS)},
 }}
 
+var nfsStreamCheck = check{"nfs-stream", cairnOne, streamBothWays, []checkResult{
+	{What: "Rate of writing a file over NFS ÷ through a mount", Target: 0.7, AtLeast: true},
+	{What: "Rate of reading a file over NFS ÷ through a mount", Target: 0.7, AtLeast: true},
+}}
+
+func streamBothWays(ctx context.Context, s *system) ([]float64, error) {
+	var rates []float64
+	for _, load := range []workload{overNFS(writeOverNFS), onMounts(writeFile), overNFS(readOverNFS(mib, fileSize/mib, 1)), onMounts(readFile)} {
+		got, err := measure(ctx, s, load, "")
+		if err != nil {
+			return nil, err
+		}
+		rates = append(rates, got.Rate)
+	}
+	return []float64{rates[0] / rates[1], rates[2] / rates[3]}, nil
+}
+
 const (
 	nfsExport   = "nfs"
 	nfsQueue    = 8

@@ -195,6 +195,8 @@ func TestGuideForOneMachine(t *testing.T) {
 	require.EqualError(t, err, "exit status 3", out)
 	sites.follow(t, "One machine")
 	sites[workstation].run(guideCurl + "-X PUT http://host1:9000/demo")
+	require.Contains(t, sites["host1"].run("cairn fs create home; cairn fs nfs create home --network 10.0.0.100 --root"), " 10.0.0.1:/home ")
+	sites[workstation].requireNFS(t, "10.0.0.1:2049")
 
 	// A second installation leaves the node and its configuration alone, and does not turn on TLS
 	// for a node that has no file.

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"os/exec"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -145,4 +146,32 @@ func TestNFSFailover(t *testing.T) {
 	}
 	enough.Store(true)
 	require.NoError(t, workers.Wait())
+}
+
+// requireNFS writes and reads a file of the export "home", from a sandbox.
+func (s *sandbox) requireNFS(t *testing.T, address string) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	defer cancel()
+	session, err := nfsclient.Connect(ctx, nfsclient.Config{Host: address, Dial: func(context.Context) (net.Conn, error) { return s.dial(t, address) }})
+	require.NoError(t, err)
+	root, err := session.Mount(ctx, "home")
+	require.NoError(t, err)
+	require.NoError(t, root.WriteFile(ctx, "over-nfs", []byte(address)))
+	text, err := root.ReadFile(ctx, "over-nfs")
+	require.NoError(t, errors.Join(err, session.Close(ctx)))
+	require.Equal(t, address, string(text))
+}
+
+// dial connects to a host:port in the sandbox's network, through a relay that ends with the test.
+func (s *sandbox) dial(t *testing.T, address string) (net.Conn, error) {
+	host, port, _ := net.SplitHostPort(address)
+	near, far := net.Pipe()
+	relay := exec.CommandContext(t.Context(), "nsenter", "--target", s.pid, "--net", "busybox", "nc", host, port)
+	relay.Stdin, relay.Stdout = far, far
+	t.Cleanup(func() {
+		_ = far.Close()
+		_ = relay.Wait()
+	})
+	return near, relay.Start()
 }

@@ -1,6 +1,6 @@
 # The guest of TestNFSGuest. $FUSE has the arguments of `cairn mount`, and $WORK the work of the checker.
 set -e
-trap 'dmesg | tail -20' EXIT
+trap 'set +e; dmesg | tail; cat /var/log/cairn/*' EXIT
 ip link set lo up; ip addr add 192.168.76.15/24 dev eth0; ip link set eth0 up; ip route add default via 192.168.76.2
 hostname guest
 export HOME=/tmp AWS_EC2_METADATA_DISABLED=true
@@ -20,9 +20,24 @@ ln /tmp/tree/dir/f1 /tmp/tree/hard; ln -s dir/f2 /tmp/tree/soft; mkfifo /tmp/tre
 # These have caches of their own. Without lookupcache=none, NFS promises nothing about names.
 for dir in /nfs1 /nfs2; do mount.nfs -o nfsvers=4.1,nosharecache,lookupcache=none 192.168.76.2:/home $dir; done
 cairn mount home /fuse $FUSE
+renice -n -20 -p $(for pid in $(pidof cairn); do ls /proc/$pid/task; done) # else the programs starve it, and it loses its session
 exec 9>idle.lock
 flock 9
 
+# A new open finds the file that another host has put in the place of an open one.
+echo v1 >replaced
+exec 5<replaced
+echo v2 >/fuse/new
+mv /fuse/new /fuse/replaced
+echo v3 >>replaced
+test "$(cat - /fuse/replaced <&5 | xargs)" = 'v1 v2 v3'
+# A file that this host replaces stays usable, and leaves no name behind.
+exec 5<replaced
+echo v4 >new
+mv new replaced
+test "$(cat - /proc/self/fd/5 replaced <&5 | xargs)" = 'v2 v3 v2 v3 v4'
+if ls -a /fuse | grep '^.nfs'; then exit 1; fi
+exec 5<&-
 echo names passed
 
 # Each of these writes in the current directory, and reads back in $1, which is the same on another mount.
