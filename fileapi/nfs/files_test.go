@@ -162,6 +162,23 @@ func TestTrashHasTheNameBeforeASillyRename(t *testing.T) {
 	})
 }
 
+func TestSillyRenameCountsAsAReplacement(t *testing.T) {
+	bubble(t, func(t *testing.T, e *env) {
+		require.NoError(t, errors.Join(e.files.SetTrash(ctx, e.fs, time.Hour), e.rows.UpgradeRemovals(ctx)))
+		root := e.mount("10.0.0.1")
+		old := must(root.Open(ctx, "f", os.O_RDWR|os.O_CREATE))
+		require.NoError(t, root.WriteFile(ctx, "new", []byte("v2")))
+		time.Sleep(time.Second)
+		since := time.Now()
+		require.NoError(t, root.Rename(ctx, "f", root, fmt.Sprintf(".nfs%016x00000001", uint64(inode(old.Node)))))
+		require.NoError(t, errors.Join(root.Rename(ctx, "new", root, "f"), old.Close(ctx)))
+		time.Sleep(time.Second)
+		require.NoError(t, root.Remove(ctx, "f"))
+		must(e.files.Restore(ctx, e.fs, catalog.RestoreOptions{Path: "/", At: since}))
+		require.Equal(t, "v2", string(must(root.ReadFile(ctx, "f"))))
+	})
+}
+
 func TestQuota(t *testing.T) {
 	bubble(t, func(t *testing.T, e *env) {
 		dir := must(e.mount("10.0.0.1").Mkdir(ctx, "d", 0o755))

@@ -48,14 +48,11 @@ func sequence(ctx context.Context, c *compound) error {
 	if args.SaCachethis && s.MaxCached < s.MaxResponse {
 		c.session.maxReply, c.session.tooBig = int(s.MaxCached), nfserr.RepTooBigToCache
 	}
+	// No status flag reports a lost lease, because Linux would give up its locks in all other exports too.
 	result := nfsv4.Sequence4resok{
 		SrSessionid: s.ID, SrSequenceid: args.SaSequenceid, SrSlotid: args.SaSlotid, SrHighestSlotid: s.Slots - 1, SrTargetHighestSlotid: s.Slots - 1,
 	}
-	resent, tell := c.call.Shared.(*connection).note(c.session, client.LostLeases())
-	c.repeated = resent
-	if tell {
-		result.SrStatusFlags = nfsv4.SEQ4_STATUS_EXPIRED_SOME_STATE_REVOKED
-	}
+	c.repeated = c.call.Shared.(*connection).note(c.session)
 	c.out.Put(&result)
 	return ctx.Err()
 }

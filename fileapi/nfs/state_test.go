@@ -89,14 +89,6 @@ func TestSilentClientLosesItsLockAndIsFenced(t *testing.T) {
 		require.Equal(t, nfserr.Expired, failure(silent.ReadAt(ctx, make([]byte, 1), 0)))
 		require.NoError(t, root.Client.Do(ctx, freeOp(silent.LockState)))
 		require.Empty(t, must(root.ReadFile(ctx, "f")), "the mount goes on")
-
-		root.Client.Abandon() // the reply that told it may have been lost
-		for i, want := range []uint32{nfsv4.SEQ4_STATUS_EXPIRED_SOME_STATE_REVOKED, 0} {
-			var result nfsv4.Sequence4resok
-			args := nfsv4.Sequence4args{SaSessionid: root.Client.Session(), SaSequenceid: uint32(100 + i)}
-			require.NoError(t, root.Client.DoAlone(ctx, nfsclient.NewOp(nfsv4.OP_SEQUENCE, &args, &result)))
-			require.Equal(t, want, result.SrStatusFlags)
-		}
 	})
 }
 
@@ -171,5 +163,19 @@ func TestStateidsAreChecked(t *testing.T) {
 		require.Equal(t, nfserr.OldStateID, write(f.Node, held))
 		require.NoError(t, f.Close(ctx))
 		require.Equal(t, nfserr.BadStateID, write(f.Node, f.State))
+	})
+}
+
+func TestLossOfOneExportIsNotReportedForTheWholeClient(t *testing.T) {
+	bubble(t, func(t *testing.T, e *env) {
+		root := e.mount("10.0.0.1")
+		require.NoError(t, e.files.Delete(ctx, e.fs, true))
+		for i := range uint32(3) {
+			time.Sleep(clients.LeaseTime)
+			var result nfsv4.Sequence4resok
+			args := nfsv4.Sequence4args{SaSessionid: root.Client.Session(), SaSequenceid: 100 + i}
+			require.NoError(t, root.Client.DoAlone(ctx, nfsclient.NewOp(nfsv4.OP_SEQUENCE, &args, &result)))
+			require.Zero(t, result.SrStatusFlags)
+		}
 	})
 }

@@ -34,6 +34,11 @@ func applyLink(x *machine.Link, c *change) (machine.Wirer, error) {
 }
 
 func applyRemove(x *machine.Remove, c *change) (machine.Wirer, error) {
+	return removeName(x, c, false)
+}
+
+// removeName removes an entry. With replaced, the trash records that another inode takes the name.
+func removeName(x *machine.Remove, c *change, replaced bool) (machine.Wirer, error) {
 	p, n, err := c.existing(x.Dir, x.Name)
 	if err != nil {
 		return nil, err
@@ -48,6 +53,7 @@ func applyRemove(x *machine.Remove, c *change) (machine.Wirer, error) {
 		return nil, err
 	}
 	p.remover = x.Remover
+	p.replaced = replaced
 	if err := c.unname(n, p, x.Open); err != nil {
 		return nil, err
 	}

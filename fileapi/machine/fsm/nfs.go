@@ -139,13 +139,14 @@ func nfsRename(x *machine.Rename, c *change) error {
 		return err
 	}
 	if silly { // the open keeps the file, and the trash gets its real name
-		return nfsRemove(&machine.Remove{Caller: x.Caller, Dir: x.Dir, Name: x.Name}, c)
+		_, err = removeName(&machine.Remove{Caller: x.Caller, Dir: x.Dir, Name: x.Name}, c, true)
+		return err
 	}
 	_, err = applyRename(x, c)
 	return err
 }
 
-// isSillyRename reports whether Linux hides an open file that a program has removed or replaced. The new name
+// isSillyRename reports whether Linux hides an open file that a program is about to replace. The new name
 // is ".nfs", the inode number in 16 digits, and a counter in 8.
 func isSillyRename(x *machine.Rename, c *change) (bool, error) {
 	digits, hidden := strings.CutPrefix(x.ToName, ".nfs")

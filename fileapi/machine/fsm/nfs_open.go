@@ -24,6 +24,7 @@ func nfsOpen(x *machine.NFSOpen, c *change, out *machine.Outcome) error {
 	if a.Links == 0 && !states.removed {
 		return stale(x.Ino)
 	}
+	states.removed = a.Links == 0 // it may have been restored
 	out.Attr = *a
 	out.State = states.open(&x.Opening)
 	return putStates(c, x.Ino, states)

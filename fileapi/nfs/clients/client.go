@@ -123,13 +123,3 @@ func (c *Client) Abandoned(id SessionID, slot, sequence uint32) bool {
 	defer c.mu.Unlock()
 	return c.slots[id] != nil && c.slots[id][slot] > sequence
 }
-
-// LostLeases returns a number that changes whenever the client loses a lease. It is 0 at first.
-func (c *Client) LostLeases() uint16 {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.record == nil {
-		return 0
-	}
-	return c.record.lastLease - uint16(len(c.record.leases))
-}

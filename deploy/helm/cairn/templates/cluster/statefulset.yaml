@@ -90,6 +90,9 @@ spec:
               valueFrom: { resourceFieldRef: { resource: requests.memory, divisor: "1" } }
             - name: CAIRN_NFS
               value: ":2049"
+            # Not the pod's address: a mount of that would hang once the pod is replaced.
+            - name: CAIRN_NFS_ADVERTISE
+              value: {{ $name }}-nfs.{{ .Release.Namespace }}.svc:2049
             - name: CAIRN_NBD_TLS_AUTO
               value: "true"
             - name: CAIRN_ROOT_ACCESS_KEY
