@@ -40,7 +40,8 @@ const unscheduled = "interval: 1000h, verify_interval: 1000h"
 
 func offsiteWithKeys(keys int) setup {
 	return setup{fmt.Sprintf("Cairn, six processes, %d keys", keys), func(ctx context.Context, s *system) error {
-		settings := []string{"encryption: {default: none}", fmt.Sprintf("offsite: {target: %s, %s}", s.path("vault"), unscheduled)}
+		// Moves of the bucket's new ranges would be counted as the backup's work.
+		settings := []string{"encryption: {default: none}", "ranges: {window: 1000h, size: 1TiB}", fmt.Sprintf("offsite: {target: %s, %s}", s.path("vault"), unscheduled)}
 		if err := errors.Join(emptyVault(s), startSix(ctx, s, testproc.Options{Settings: settings})); err != nil {
 			return err
 		}

@@ -21,14 +21,20 @@ func Transfer(ctx context.Context, source *mount.FS, src string, fs *mount.FS, c
 	if err != nil {
 		return err
 	}
+	allowed, err := rootModes(ctx, source, src)
+	if err != nil {
+		return err
+	}
 	return fill(ctx, fs, markerPrefix+rand.Text(), func(to *builder, apply func(*record) error) error {
 		t := &transfer{to: to, apply: apply, copied: copied, damaged: damaged, unreadable: map[machine.Ino]error{}}
 		t.walker = newWalker(source, t.emit)
 		t.walker.contents = t.contents
 		if from.Type == machine.TypeDir {
-			return t.walker.walk(ctx, nil, "", from)
+			root := *from
+			root.Mode &= allowed
+			return t.walker.walk(ctx, nil, "", &root)
 		}
-		root := machine.Attr{Type: machine.TypeDir, Mode: 0o755, Atime: from.Atime, Mtime: from.Mtime}
+		root := machine.Attr{Type: machine.TypeDir, Mode: 0o755 & allowed, UID: from.UID, GID: from.GID, Atime: from.Atime, Mtime: from.Mtime}
 		if err := apply(&record{kind: kindBegin, attr: root}); err != nil {
 			return err
 		}
@@ -37,6 +43,19 @@ func Transfer(ctx context.Context, source *mount.FS, src string, fs *mount.FS, c
 		}
 		return apply(&record{kind: kindEnd})
 	})
+}
+
+// rootModes returns the mode bits that the root of a path's copy may have. If a directory above the
+// path keeps anyone out, only the owner gets into the copy.
+func rootModes(ctx context.Context, fs *mount.FS, at string) (uint16, error) {
+	for dir := path.Clean("/" + at); dir != "/" && path.Dir(dir) != "/.snapshots"; {
+		dir = path.Dir(dir)
+		a, err := Stat(ctx, fs, dir)
+		if err != nil || a.Mode&0o011 != 0o011 {
+			return machine.ModeAll &^ 0o077, err
+		}
+	}
+	return machine.ModeAll, nil
 }
 
 // Stat returns the attributes of what a filesystem has at a path, which may be in /.snapshots.

@@ -48,7 +48,10 @@ func (c *Client) Imported(ctx context.Context, id store.BlobID) bool {
 	return true
 }
 
+const firstWindows = 5
+
 // SlowdownDuringBackup is [Client.Slowdown] for a time whose latencies must not become the usual ones.
+// A node that knows none yet takes those of the first seconds, in which uploads are slowest.
 func (c *Client) SlowdownDuringBackup() uint32 {
-	return c.latencies.slowdown(func() bool { return false })
+	return c.latencies.slowdown(func() bool { return c.latencies.learned < firstWindows })
 }

@@ -70,6 +70,10 @@ func findOffsite(v *view) (found []Condition) {
 		found = append(found, Condition{Name: name, Severity: severity, Later: true, Affected: []string{}, What: what, Next: next})
 	}
 	s := v.Status.Offsite
+	if s == nil && v.Facts.Offsite.Newest != nil {
+		add("offsite-failed", Warning, "off-site backups have stopped, because no node has a target any more", "set offsite.target, or run `cairn offsite forget`")
+		return found
+	}
 	if s == nil {
 		add("no-offsite-backup", Info, "the cluster has no off-site backup", "set offsite.target; see docs/operate/disaster-recovery.md")
 		return found

@@ -18,7 +18,8 @@ func TestOffsiteConditions(t *testing.T) {
 	now := time.Now()
 	for want, change := range map[string]func(*Facts){
 		"":                               func(*Facts) {},
-		"info no-offsite-backup":         func(f *Facts) { f.Reports[1].OffsiteTarget = "" },
+		"info no-offsite-backup":         func(f *Facts) { f.Reports[1].OffsiteTarget, f.Offsite = "", client.OffsiteStatus{} },
+		"warning offsite-failed: unset":  func(f *Facts) { f.Reports[1].OffsiteTarget = "" },
 		"warning offsite-late":           func(f *Facts) { f.Now = now.Add(3 * time.Hour) },
 		"warning offsite-late: never":    func(f *Facts) { f.Now, f.Offsite.Newest = now.Add(48*time.Hour), nil },
 		"warning offsite-late: silent":   func(f *Facts) { f.Now, f.Reports = now.Add(3*time.Hour), nil },

@@ -60,6 +60,7 @@ func (h offsiteHandler) restore(ctx context.Context, x client.OffsiteRestoreRequ
 	if err != nil {
 		return nil, err
 	}
+	defer h.service.Keep(ctx, point)()
 	result, damaged, err := h.restores.Restore(ctx, point, x, meter)
 	if x.AsOf.IsZero() {
 		_ = h.service.NoteDamage(ctx, point, damaged) // the result names them too

@@ -2,12 +2,16 @@ package offsite
 
 import (
 	"context"
+	"maps"
 	"slices"
+	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/offsite/archive"
 	"github.com/cairn-storage/cairn/node/offsite/expire"
 	"github.com/cairn-storage/cairn/node/offsite/record"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // maxVanished bounds the vanished points that the record names.
@@ -18,7 +22,12 @@ func (r *run) expire(ctx context.Context, succeeded bool) error {
 	set := r.cfg.Settings
 	rule := expire.Rule{Hourly: set.KeepHourly, Daily: set.KeepDaily, Weekly: set.KeepWeekly, Monthly: set.KeepMonthly}
 	var known []archive.PointID
-	if err := r.change(ctx, func(state *record.Record) { known = convert[archive.PointID](state.Points) }); err != nil {
+	err := r.change(ctx, func(state *record.Record) {
+		known = convert[archive.PointID](state.Points)
+		maps.DeleteFunc(state.InUse, func(_ string, until time.Time) bool { return until.Before(r.now()) })
+		rule.InUse = convert[archive.PointID](slices.Collect(maps.Keys(state.InUse)))
+	})
+	if err != nil {
 		return err
 	}
 	points, err := expire.Points(ctx, r.to, rule, known)
@@ -69,8 +78,45 @@ func (r *run) sweepDue(state *record.Record, succeeded bool) bool {
 	return r.mending || r.now().Sub(state.Swept).Abs() >= r.cfg.Settings.VerifyInterval
 }
 
-// Forget accepts the loss of the points that have vanished.
+// A reader of a point renews its claim every keepRenewal, for keepTime.
+const keepRenewal, keepTime = time.Minute, 15 * time.Minute
+
+// Keep stops a point from expiring during a long read, until release is called.
+func (s *Service) Keep(ctx context.Context, point *archive.Point) (release func()) {
+	claim := func(r *record.Record) error {
+		if r.InUse == nil {
+			r.InUse = map[string]time.Time{}
+		}
+		r.InUse[string(point.ID)] = s.cfg.Now().Add(keepTime)
+		return nil
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var renewing sync.WaitGroup
+	renewing.Go(func() {
+		for retry.Sleep(ctx, keepRenewal) == nil {
+			if at, err := s.site(); err == nil {
+				_, _ = at.update(ctx, claim) // at worst the read fails, and says why
+			}
+		}
+	})
+	return func() {
+		cancel()
+		renewing.Wait()
+	}
+}
+
+// Forget accepts the loss of the points that have vanished, or without a target the end of the backups.
 func (s *Service) Forget(ctx context.Context) error {
+	if s.cfg.Settings.Target == "" {
+		_, err := record.Update(ctx, s.cfg.Store, func(r *record.Record) error {
+			if r.Place == "" {
+				return store.Errorf(store.KindInvalid, "forget", "the cluster has no off-site backup")
+			}
+			r.Newest = nil
+			return nil
+		})
+		return err
+	}
 	at, err := s.site()
 	if err != nil {
 		return err

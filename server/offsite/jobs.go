@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/internal/schedule"
 	"github.com/cairn-storage/cairn/internal/version"
+	"github.com/cairn-storage/cairn/node/offsite/archive"
 	"github.com/cairn-storage/cairn/node/offsite/record"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -61,18 +63,24 @@ func (s *Service) backupJob() schedule.Job {
 
 func (s *Service) verifyJob() schedule.Job {
 	return s.job("offsite-verification", func(ctx context.Context, at site, state *record.Record) (schedule.Next, error) {
-		if state.Newest == nil {
+		var request client.OffsiteVerifyRequest
+		switch {
+		case state.Newest != nil:
+			request.Point = state.Newest.ID
+		case state.Damage.Unmarked && len(state.Points) > 0:
+			request.Point = slices.Max(state.Points)
+		default:
 			return schedule.Idle, nil
 		}
 		interval := s.cfg.Settings.VerifyInterval
 		last := cmp.Or(state.Verified, &client.OffsiteVerification{})
-		replaced := last.Faults > 0 && state.Damage.Reports == 0 && state.Newest.Taken.After(last.At)
-		if age := s.cfg.Now().Sub(last.At).Abs(); age < interval && !replaced {
+		replaced := last.Faults > 0 && state.Damage.Reports == 0 && archive.PointID(request.Point).Time().After(last.At)
+		unexplored := state.Damage.Unmarked && state.Damage.Reports == 0 && last.Read < last.Objects
+		if age := s.cfg.Now().Sub(last.At).Abs(); age < interval && !replaced && !unexplored {
 			return schedule.After(interval-age, "the next check"), nil
 		}
 		// Damage that was found once is a reason to look for more.
-		request := client.OffsiteVerifyRequest{All: last.Faults > 0}
-		request.Point = state.Newest.ID
+		request.All = last.Faults > 0 || state.Damage.Unmarked
 		_, err := s.Verify(ctx, request, &record.Meter{})
 		if err != nil && ctx.Err() == nil {
 			_, _ = at.update(ctx, func(r *record.Record) error { // else the job's own error shows

@@ -13,6 +13,7 @@ import (
 	"github.com/cairn-storage/cairn/node/offsite/record"
 	"github.com/cairn-storage/cairn/node/offsite/restore"
 	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // DamageFile lists what a restore could not bring back. It is in the directory of the first node.
@@ -55,7 +56,13 @@ func (r Restore) Await(ctx context.Context) error {
 	return restore.RemoveOrder(nodeDir)
 }
 
-const skipAdvice = "if the target cannot return one object, repeat `cairn offsite restore` with --skip-unreadable"
+// adviceFor says how to go on with a restore that has failed.
+func adviceFor(err error) string {
+	if store.Is(err, store.KindNoSpace) {
+		return "the point does not fit; start again with empty disks that are larger"
+	}
+	return "if the target cannot return one object, repeat `cairn offsite restore` with --skip-unreadable"
+}
 
 func (r Restore) persist(ctx context.Context, order *restore.Order) error {
 	meter := &record.Meter{}
@@ -75,9 +82,9 @@ func (r Restore) persist(ctx context.Context, order *restore.Order) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		r.Logger.Error("the restore cannot continue; it is retried", "err", err, "next", skipAdvice)
+		r.Logger.Error("the restore cannot continue; it is retried", "err", err, "next", adviceFor(err))
 		_ = r.showError(ctx, brief(err.Error())) // the log has it too
-		meter.Begin("retrying after: "+err.Error()+"; "+skipAdvice, 0)
+		meter.Begin("retrying after: "+err.Error()+"; "+adviceFor(err), 0)
 		if err := pause.Wait(ctx); err != nil {
 			return err
 		}

@@ -26,6 +26,8 @@ const (
 	// maxCheckedBlobs is the size up to which a run finds all blobs of its point in the target's
 	// listing. In a larger point the scheduled verification finds those of earlier runs.
 	maxCheckedBlobs = 100_000
+	// maxMarkTime is how long a run looks for unmarked damage. Then that is left to the verification job.
+	maxMarkTime = time.Minute
 )
 
 // Run takes a point, after any run that is in progress. The point may have gaps.
@@ -84,6 +86,7 @@ type run struct {
 	newest   archive.PointID // in the folder, or "0"
 	previous *archive.Point  // that point, or nil if it is unreadable
 	mending  bool            // the target has damage, so a pass relies on no earlier one
+	suspect  bool            // some of that damage may have no mark, so the point cannot be complete
 	taken    client.OffsitePoint
 }
 
@@ -131,19 +134,25 @@ func (r *run) examine(ctx context.Context, point archive.Point, depth verify.Dep
 
 // markAll reads the whole previous point if it has damage without marks, which a new one would inherit.
 func (r *run) markAll(ctx context.Context) error {
-	if !r.state.Damage.Unmarked || r.previous == nil {
+	if !r.state.Damage.Unmarked || r.newest == "0" {
 		return nil
 	}
+	r.suspect = true
+	if r.previous == nil {
+		return nil
+	}
+	bounded, cancel := context.WithTimeout(ctx, maxMarkTime)
+	defer cancel()
 	r.previous.ConfirmDamage(true)
-	found, err := r.examine(ctx, *r.previous, verify.All)
-	if err != nil {
-		return err
+	found, err := r.examine(bounded, *r.previous, verify.All)
+	if err != nil || found.Unmarked {
+		return ctx.Err() // a partial point is better than none
 	}
-	if found.Unmarked {
-		return store.Errorf(store.KindUnavailable, "replace damaged off-site objects", "the target refuses writes; check its free space and permissions")
-	}
+	r.suspect = false
 	return r.change(ctx, func(state *record.Record) { state.Damage.Unmarked = false })
 }
+
+const suspectGap = "the target has damaged objects, and not all are known until `cairn offsite verify --all` or the cluster's own check has ended"
 
 // take makes passes until one yields a point.
 func (r *run) take(ctx context.Context) error {
@@ -153,6 +162,9 @@ func (r *run) take(ctx context.Context) error {
 	var sent int64
 	for pass := 1; ; pass++ {
 		point := &archive.Point{Archive: r.to, OffsitePoint: &pb.OffsitePoint{TakenMs: r.now().UnixMilli(), SentBytes: sent}}
+		if r.suspect {
+			point.Gaps = []string{suspectGap}
+		}
 		err := r.upload(ctx, point)
 		if err == nil {
 			err = r.check(ctx, point)
@@ -179,12 +191,12 @@ func (r *run) check(ctx context.Context, point *archive.Point) error {
 		blobs += t.Blobs
 		point.BlobBytes += t.BlobBytes
 	}
-	latest, err := r.site.state()
+	marked, err := point.HasMarks(ctx)
 	if err != nil {
 		return err
 	}
 	depth := verify.Listing
-	if blobs > maxCheckedBlobs && latest.Damage.Reports == 0 {
+	if blobs > maxCheckedBlobs && !marked {
 		depth = verify.Pages
 	}
 	found, err := r.examine(ctx, *point, depth)
@@ -219,10 +231,10 @@ func (r *run) commit(ctx context.Context, point *archive.Point) error {
 		state.Points = append(state.Points, r.taken.ID)
 		state.Excluded = len(r.taken.Excluded)
 		if state.Damage.Reports == r.state.Damage.Reports {
-			state.Damage = record.Damage{}
+			state.Damage = record.Damage{Unmarked: r.suspect && state.Damage.Unmarked}
 		}
 		if !r.taken.Complete {
-			state.Error = fmt.Sprintf("the cluster could not read some data; see `cairn offsite show %s`", point.ID)
+			state.Error = fmt.Sprintf("the last point has gaps; see `cairn offsite show %s`", point.ID)
 			return
 		}
 		state.Error = ""

@@ -105,7 +105,7 @@ func (at site) open(ctx context.Context) (archive.Archive, error) {
 func (at site) adopt(r *record.Record) {
 	place := at.location.Endpoint + " " + at.location.URL + " " + at.folder
 	if r.Place != place {
-		*r = record.Record{Place: place, Lease: r.Lease}
+		*r = record.Record{Place: place, Lease: r.Lease, Unaccepted: r.Unaccepted}
 		r.Target = at.location.URL
 	}
 }

@@ -35,6 +35,7 @@ func (s *Service) Verify(ctx context.Context, x client.OffsiteVerifyRequest, met
 	if err != nil {
 		return nil, err
 	}
+	defer s.Keep(ctx, point)()
 	own := point.Folder == at.folder && x.AsOf.IsZero()
 	point.Store = s.link.To(point.Store)
 	report, found, err := Report(ctx, point, verify.Options{Depth: verify.Reading(x.All), Machines: s.cfg.Machines, Meter: meter, Mark: own})
@@ -55,6 +56,9 @@ func (s *Service) Verify(ctx context.Context, x client.OffsiteVerifyRequest, met
 		r.Verified = new(*report)
 		r.Verified.Damaged = first(report.Damaged, maxRecorded)
 		r.Verified.Affected = nil // more people may read the status than the names of objects
+		if report.Read == report.Objects && !older {
+			r.Damage.Unmarked = false
+		}
 		if report.Faults > 0 {
 			r.Damage.Report(found.Unmarked)
 		}
@@ -92,6 +96,10 @@ func (at site) noteLostManifest(ctx context.Context, which client.OffsiteSelecti
 			r.Verified = &client.OffsiteVerification{Point: r.Newest.ID, At: now.UTC(), Objects: 1, Faults: 1, Damaged: []string{brief(cause.Error())}}
 			if damage := archive.DamageOf(cause); damage != nil {
 				r.Verified.Point = path.Base(damage.Name)
+			}
+			if r.Verified.Point == r.Newest.ID {
+				r.Newest = nil
+				r.Taken = time.Time{} // a run follows at once, and finds out what else is gone
 			}
 		}
 		return nil

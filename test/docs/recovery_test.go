@@ -34,6 +34,8 @@ await '"cluster_key": "not shown' node.log
 key=$(awk '/ = /{print $3}' node/credentials | paste -sd:)
 s3() { curl -fsS --aws-sigv4 aws:amz:us-east-1:s3 -u "$key" -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' "http://127.0.0.1:${port:-9000}/$@"; }
 s3 photos/2026/Makefile -T Makefile
+head -c 300000 /dev/urandom >large
+s3 photos/large -T large
 cairn volume create db --size 1GiB
 cairn fs create home
 env -u AWS_ACCESS_KEY_ID -u AWS_SECRET_ACCESS_KEY cairn mount home mnt
@@ -59,12 +61,17 @@ join_others() {
 `
 	recoveryCheck = `
 await "is ready" host3/log
-port=9103 s3 photos/2026/Makefile | cmp - Makefile
+port=9103 s3 photos/large | cmp - large
 cairn offsite run --admin host3/node
 cairn offsite kit >private.json
 [ "$(stat -c %a private.json)" = 600 ]
 cairn offsite verify --all --kit kit.json
 cairn offsite show "$point" --kit kit.json | grep photos
+# A rehearsal fails if it loses anything.
+vault() { key=backup:secret-of-backup port=8000 s3 "vault$@"; }
+for blob in $(vault '?list-type=2' | grep -o 'cairn/[^<]*/blobs/[^<]*'); do vault "/$blob" -X DELETE; done
+cairn offsite restore dev --kit kit.json --point "$point" --dir lossy --zones 1 --nodes 1 --s3 127.0.0.1:0 --admin 127.0.0.1:0 -- true 2>lossy.log && exit 1
+grep "could not be restored" lossy.log
 s3 photos/2026/Makefile | cmp - Makefile
 env -u AWS_ACCESS_KEY_ID -u AWS_SECRET_ACCESS_KEY cairn mount home mnt
 cmp mnt/ann/Makefile Makefile

@@ -2,10 +2,12 @@ package offsite
 
 import (
 	"errors"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -100,6 +102,7 @@ func TestDamageIsNamedAndTheRestRestored(t *testing.T) {
 
 	healed := c.point()
 	c.await("the next run to mend it", func(s *client.OffsiteStatus) bool { return s.Verified.Point == healed.ID && s.Verified.Faults == 0 })
+	c.await("the old point's page to stay in the status", func(s *client.OffsiteStatus) bool { return s.Missing == 1 })
 	require.EqualValues(t, 1, c.verifyAll(at(p)).Faults, "the old point has its blobs again")
 
 	// A run notices a loss by itself.
@@ -196,7 +199,9 @@ func TestVanishedPointsAreReported(t *testing.T) {
 	to := inDir(t)
 	c := newCluster(t, oneNode, to).start()
 	require.NoError(t, os.RemoveAll(to.URL+"/points"))
-	c.point()
+	_, err := c.admin.VerifyOffsite(t.Context(), client.OffsiteVerifyRequest{}, nil)
+	require.Error(t, err)
+	c.await("a run that notices it", func(s *client.OffsiteStatus) bool { return len(s.Vanished) == 1 })
 	c.point()
 	c.await("the warning", func(s *client.OffsiteStatus) bool { return len(s.Vanished) == 1 })
 	require.NoError(t, c.admin.ForgetOffsitePoints(t.Context()))
@@ -260,5 +265,36 @@ func TestVerificationComparesRowsWithLists(t *testing.T) {
 	require.NotZero(t, found.Faults)
 	require.Contains(t, found.Damaged[0], "does not list it")
 	require.Contains(t, found.Affected[0], "volume db: MiB 0 to")
+	require.Zero(t, c.verifyAll(at(c.point())).Faults)
+}
+
+func TestDamageWithoutAMarkMakesPointsPartial(t *testing.T) {
+	v := newVault(t)
+	c := newCluster(t, oneNode, v.Location).start()
+	c.createBucket("data")
+	c.put("data", "a", content(0, 200*kib))
+	c.point()
+	var replaced, full atomic.Bool
+	full.Store(true)
+	v.set(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+		switch isMark := strings.Contains(r.URL.Path, "/damaged/"); {
+		case isMark && r.Method == http.MethodPut && full.Load():
+			respond(w, r, http.StatusBadRequest, "<Error><Code>QuotaExceeded</Code></Error>")
+		case isBlob(r, http.MethodGet) && !replaced.Load():
+			respond(w, r, http.StatusOK, "rot")
+		default:
+			replaced.CompareAndSwap(false, !isMark && isBlob(r, http.MethodPut))
+			next.ServeHTTP(w, r)
+		}
+	})
+	require.EqualValues(t, 1, c.verifyAll(newest).Faults)
+	for range 2 {
+		eventually(t, func() error {
+			p, err := c.admin.RunOffsite(t.Context(), nil)
+			require.True(t, err != nil || !p.Complete)
+			return err
+		})
+	}
+	full.Store(false)
 	require.Zero(t, c.verifyAll(at(c.point())).Faults)
 }

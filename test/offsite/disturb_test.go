@@ -1,6 +1,7 @@
 package offsite
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -51,7 +52,10 @@ func (d *disturber) disturb(round int) {
 	}
 	_, err := d.admin.MergeRanges(ctx, client.RangeRequest{Name: "busy", Key: key(round + 32)})
 	d.count("merge", err)
-	d.compact()
+	d.count("compaction", d.compact())
+	if long && round == 2 {
+		d.count("compaction", persist(ctx, d.flushAndCompact))
+	}
 	if round%6 == 0 {
 		d.repack()
 	}
@@ -83,13 +87,23 @@ func (d *disturber) repack() {
 	}))
 }
 
-func (d *disturber) compact() {
+func (d *disturber) compact() error {
 	ctx, engine := d.t.Context(), d.cell.Store()
 	sparse, err := machine.NewClient(engine).Sparse(ctx, d.family, store.BlobID{}, 40, machine.MaxPage)
-	if err == nil && len(sparse.Blobs) > 0 {
-		cfg := volume.Config{Store: engine, Keys: kms.New(engine, d.cell.Live()[0].ClusterKey()), Cache: volume.NewCache(16 * mib)}
-		d.count("compaction", volume.Compact(ctx, cfg, d.family))
+	if err != nil || len(sparse.Blobs) == 0 {
+		return cmp.Or(err, errors.New("no blob is sparse"))
 	}
+	cfg := volume.Config{Store: engine, Keys: kms.New(engine, d.cell.Live()[0].ClusterKey()), Cache: volume.NewCache(16 * mib)}
+	return volume.Compact(ctx, cfg, d.family)
+}
+
+// flushAndCompact succeeds if it is repeated: between rare flushes whole blobs die, and none is sparse.
+func (d *disturber) flushAndCompact() error {
+	x, err := d.admin.CreateSnapshot(d.t.Context(), "busy", client.CreateSnapshotRequest{})
+	if err != nil {
+		return err
+	}
+	return errors.Join(d.admin.DeleteSnapshot(d.t.Context(), x.ID, client.DeleteSnapshotOptions{}), d.compact())
 }
 
 // check requires that the long form has had each disturbance. The short one may end too soon.

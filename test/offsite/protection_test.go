@@ -13,6 +13,7 @@ import (
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
 func TestACopyIsProtectedLikeItsOriginal(t *testing.T) {
@@ -44,7 +45,15 @@ func TestACopyIsProtectedLikeItsOriginal(t *testing.T) {
 		s.Policy = &iam.ResourcePolicy{Text: denying("elasticfilesystem:ClientMount", home.ARN("us-east-1"))}
 		return nil
 	}))
+	tree := c.mount("home")
+	ann := tree.mkdir("ann")
+	require.NoError(t, tree.write(ann, "tax", content(0, 10)))
+	must(tree.Make(ctx, &machine.Make{Dir: ann, Name: "docs", Type: machine.TypeDir, Mode: 0o755}))(t)
 	p := c.point()
+	for _, name := range []string{"tax", "docs"} {
+		must(c.restoreOne(p, "filesystem", "home", "/ann/"+name, name))(t)
+		require.EqualValues(t, 0o700, must(c.mount(name).Attr(ctx, machine.Root))(t).Mode, "/ann kept others out")
+	}
 
 	readable := func(name string) []string {
 		require.NotEmpty(t, must(c.restoreOne(p, "bucket", "data", "", name))(t).Notes)

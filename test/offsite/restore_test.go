@@ -93,6 +93,11 @@ func TestOneThingComesBack(t *testing.T) {
 	require.NoError(t, c.admin.DeleteFilesystem(ctx, "home", client.DeleteFilesystemOptions{Force: true}))
 	_, err := c.restoreOne(c.point(), "volume", "db", "", "none")
 	require.ErrorContains(t, err, "has no volume")
+	later := c.point()
+	orphans := must(c.admin.OffsiteContents(ctx, later.ID))(t).Volumes
+	require.Len(t, orphans, 1)
+	must(c.restoreOne(later, "volume", orphans[0], "", "orphan"))(t)
+	require.Equal(t, want["db@monday"], c.volume("orphan"))
 	has := must(c.admin.OffsiteContents(ctx, p.ID))(t)
 	require.Equal(t, []string{"photos", "db", "home"}, slices.Concat(has.Buckets, has.Volumes, has.Filesystems))
 

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -148,7 +149,8 @@ func serveDev(ctx context.Context, g *global, o devOptions, log *slog.Logger) (e
 	}
 	cfg := o.serverConfig(cell, log)
 	cfg.RootKeys, cfg.RootAccess = rootKeys, rootAccess
-	cfg.WatchRestore = watchRestore(g, o.settings.Dir)
+	var lost error
+	cfg.WatchRestore = noteLoss(watchRestore(g, o.settings.Dir), &lost)
 	s, err := server.Start(ctx, cfg)
 	if errors.Is(err, server.ErrNoNode) {
 		return fmt.Errorf("%w; see %s for the reasons", err, filepath.Join(o.settings.Dir, devLogFile))
@@ -170,7 +172,7 @@ func serveDev(ctx context.Context, g *global, o devOptions, log *slog.Logger) (e
 		run.AccessKey, run.Secret = keys.AccessKey, keys.Secret
 	}
 	if quiet {
-		return runCommand(ctx, g, o.command, run)
+		return cmp.Or(runCommand(ctx, g, o.command, run), lost)
 	}
 	run.Console = s.ConsoleLink(keys)
 	if err := run.print(g); err != nil {

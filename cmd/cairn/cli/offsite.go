@@ -56,7 +56,7 @@ interrupted run keeps what it has sent. The command fails if the point has gaps.
 			if err := g.result(p, describePoint(p)); err != nil || p.Complete {
 				return err
 			}
-			return errors.New("the point lacks data that the cluster could not read; see `cairn status`")
+			return errors.New("the point has gaps; see `cairn status`")
 		}),
 	}
 }

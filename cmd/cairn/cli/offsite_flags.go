@@ -50,6 +50,9 @@ func (f *pointFlags) direct() bool { return f.kit != "" || f.target != "" || f.e
 
 func (f *pointFlags) order() (*restore.Order, error) {
 	const want = "--kit must name a file with the output of `cairn offsite kit`"
+	if f.kit == "" && !f.AsOf.IsZero() {
+		return nil, usagef("with --as-of this command reads the target itself, so " + want)
+	}
 	if f.kit == "" {
 		return nil, usagef(want)
 	}

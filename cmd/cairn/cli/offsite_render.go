@@ -130,3 +130,16 @@ func watchRestore(g *global, dir string) offsite.Watch {
 		}
 	}
 }
+
+// noteLoss also sets an error if the restore has lost anything, so that a rehearsal fails.
+func noteLoss(watch offsite.Watch, lost *error) offsite.Watch {
+	return func(meter *record.Meter) func(*client.OffsiteRestored) {
+		ended := watch(meter)
+		return func(r *client.OffsiteRestored) {
+			ended(r)
+			if r != nil && r.Faults > 0 {
+				*lost = fmt.Errorf("%d item(s) could not be restored; run `cairn offsite verify --all` on the original cluster", r.Faults)
+			}
+		}
+	}
+}

@@ -60,6 +60,9 @@ func restoreOne(g *global, kind, separator string, c *cobra.Command) *cobra.Comm
 		stop := followOffsite(g.err, meter)
 		r, err := api.RestoreOffsite(c.Context(), x, meter.Set)
 		stop()
+		if err != nil && c.Context().Err() != nil {
+			return fmt.Errorf("%s %s is unfinished; repeat the command: %w", kind, x.NewName, err)
+		}
 		if err != nil {
 			return err
 		}

@@ -79,7 +79,7 @@ func (v *Inventory) Parts() (parts []Part) {
 func (v *Inventory) Needed(ctx context.Context, p Part, failed func(error) error) (map[store.BlobID]uint32, error) {
 	sizes := map[store.BlobID]uint32{}
 	for _, page := range v.lists {
-		list, err := v.archive.Page(ctx, page.Name)
+		list, err := v.archive.anyCopy(ctx, page)
 		if err != nil && failed(err) != nil {
 			return nil, err
 		}

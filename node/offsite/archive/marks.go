@@ -29,12 +29,25 @@ func (a Archive) Mark(ctx context.Context, d *Damage) error {
 	return a.Store.Put(ctx, a.markOf(d.Name), nil)
 }
 
+// Unmark removes the mark of an object that has proved sound.
+func (a Archive) Unmark(ctx context.Context, name string) error {
+	return a.Store.Delete(ctx, a.markOf(name))
+}
+
+// HasMarks reports whether any object has one.
+func (a Archive) HasMarks(ctx context.Context) (bool, error) {
+	found := errors.New("there is a mark")
+	err := a.Store.List(ctx, a.Marks().Folder+"/", func(string, int64) error { return found })
+	if errors.Is(err, found) {
+		return true, nil
+	}
+	return false, err
+}
+
 // Mending returns the archive for an upload. A marked object seems to be missing, and loses its mark
 // when it has been replaced.
 func (a Archive) Mending(ctx context.Context) (Archive, error) {
-	found := errors.New("there is a mark")
-	err := a.Store.List(ctx, a.Marks().Folder+"/", func(string, int64) error { return found })
-	if !errors.Is(err, found) {
+	if marked, err := a.HasMarks(ctx); !marked {
 		return a, err
 	}
 	a.Store = mending{a.Store, a.markOf}

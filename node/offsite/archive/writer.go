@@ -51,7 +51,7 @@ type Writer struct {
 type Layout struct {
 	// Section returns the start of a key that all keys of its page share. It may be nil.
 	Section func(key []byte) []byte
-	// Vital gives every page a spare. An index always has one.
+	// Vital gives every page a spare. Indexes and lists always have one.
 	Vital bool
 }
 
@@ -97,20 +97,20 @@ func (w *Writer) AddBlob(id store.BlobID, size int64) {
 
 func (w *Writer) endRows() {
 	if len(w.rows) > 0 {
-		w.rowPages = append(w.rowPages, w.upload(bytes.Clone(w.rows), &pb.OffsitePage{First: w.first, Last: bytes.Clone(w.last)}))
+		w.rowPages = append(w.rowPages, w.upload(bytes.Clone(w.rows), &pb.OffsitePage{First: w.first, Last: bytes.Clone(w.last)}, w.layout.Vital))
 		w.rows = w.rows[:0]
 	}
 }
 
 func (w *Writer) endList() {
 	if len(w.list) > 0 {
-		w.listPages = append(w.listPages, w.upload(w.list, &pb.OffsitePage{}))
+		w.listPages = append(w.listPages, w.upload(w.list, &pb.OffsitePage{}, true))
 		w.list = nil
 	}
 }
 
-func (w *Writer) upload(plain []byte, page *pb.OffsitePage) *pb.OffsitePage {
-	w.uploads.Go(func() error { return w.archive.putPage(w.ctx, w.series, plain, page, w.layout.Vital) })
+func (w *Writer) upload(plain []byte, page *pb.OffsitePage, vital bool) *pb.OffsitePage {
+	w.uploads.Go(func() error { return w.archive.putPage(w.ctx, w.series, plain, page, vital) })
 	return page
 }
 

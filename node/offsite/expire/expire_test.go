@@ -104,3 +104,9 @@ func TestSweepSparesWhatAPointNeeds(t *testing.T) {
 		require.FileExists(t, file)
 	}
 }
+
+func TestAPointInUseDoesNotExpire(t *testing.T) {
+	points := []archive.PointID{idAt(0), idAt(day), idAt(2 * day)}
+	_, expired := Rule{InUse: points[:1]}.Split(points)
+	require.Equal(t, points[1:2], expired)
+}

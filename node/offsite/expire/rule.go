@@ -15,7 +15,10 @@ import (
 // Rule keeps the last point of so many hours, days, weeks and months in UTC. Periods without a
 // point do not count, so an outage expires nothing. With any hourly ones, it also keeps all points of
 // the hour before the newest.
-type Rule struct{ Hourly, Daily, Weekly, Monthly int }
+type Rule struct {
+	Hourly, Daily, Weekly, Monthly int
+	InUse                          []archive.PointID // are kept too
+}
 
 // Split divides points, which are in order, into kept and expired ones. The newest complete point is
 // always kept, and a partial point never takes the place of a complete one.
@@ -24,7 +27,7 @@ func (r Rule) Split(points []archive.PointID) (kept, expired []archive.PointID) 
 	r.mark(points, keep)
 	r.mark(slices.DeleteFunc(slices.Clone(points), archive.PointID.Partial), keep)
 	for _, id := range points {
-		if keep[id] {
+		if keep[id] || slices.Contains(r.InUse, id) {
 			kept = append(kept, id)
 		} else {
 			expired = append(expired, id)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cairn-storage/cairn/node/offsite/archive"
 	"github.com/cairn-storage/cairn/node/offsite/record"
+	"github.com/cairn-storage/cairn/node/offsite/target"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -22,6 +23,8 @@ const (
 	blobMargin = 24 * time.Hour
 
 	deletesAtOnce = 8
+	// noSize is expected of a marked object, so that it stays but does not count as present.
+	noSize = target.MaxObject + 1
 )
 
 // Outcome is what [Points] has found, each list in order.
@@ -85,7 +88,7 @@ func expiredAmong(ctx context.Context, a archive.Archive, rule Rule, ids []archi
 }
 
 // Sweep deletes the objects that none of the kept points needs. Those are in order. It returns how
-// many objects they need that the target does not list with their size.
+// many objects they need that the target does not list with their size, or that have a mark.
 func Sweep(ctx context.Context, a archive.Archive, kept []archive.PointID, meter *record.Meter) (missing int, _ error) {
 	if len(kept) == 0 {
 		return 0, nil
@@ -139,6 +142,15 @@ func eachGarbage(ctx context.Context, a archive.Archive, inventory *archive.Inve
 	for _, part := range inventory.Parts() {
 		needed, err := inventory.Needed(ctx, part, func(err error) error { return err })
 		if err != nil {
+			return 0, fmt.Errorf("no space is freed while a kept point has an unreadable list; `cairn offsite verify --point` tells which: %w", err)
+		}
+		err = a.Marks().ListBlobs(ctx, part, func(id store.BlobID, _ string, _ int64) error {
+			if needed[id] != 0 {
+				needed[id] = noSize
+			}
+			return nil
+		})
+		if err != nil {
 			return 0, err
 		}
 		missing += len(needed)
@@ -155,7 +167,16 @@ func eachGarbage(ctx context.Context, a archive.Archive, inventory *archive.Inve
 		}
 	}
 	missing += len(inventory.Pages)
-	err := a.Store.List(ctx, a.PagePrefix(), func(name string, size int64) error {
+	err := a.Store.List(ctx, a.Marks().PagePrefix(), func(name string, _ int64) error {
+		if page := path.Base(name); inventory.Pages[page] != 0 {
+			inventory.Pages[page] = noSize
+		}
+		return nil
+	})
+	if err != nil {
+		return 0, err
+	}
+	err = a.Store.List(ctx, a.PagePrefix(), func(name string, size int64) error {
 		switch page := path.Base(name); {
 		case inventory.Pages[page] != 0:
 			if inventory.Pages[page] == size {

@@ -35,6 +35,8 @@ type Record struct {
 	// Garbage says that points have expired since the last sweep.
 	Garbage bool   `json:"garbage,omitempty"`
 	Damage  Damage `json:"damage,omitzero"`
+	// InUse has the points that are being read, with the time until which they do not expire.
+	InUse map[string]time.Time `json:"in_use,omitempty"`
 	// Unaccepted has the namespaces of [client.OffsiteStatus.Dropped], with their descriptions.
 	Unaccepted map[uint64]string `json:"unaccepted,omitempty"`
 	Lease      Lease             `json:"lease,omitzero"`
@@ -43,7 +45,7 @@ type Record struct {
 // Damage asks the next run to write new bases, which replace the missing and the marked objects.
 type Damage struct {
 	Reports int `json:"reports"` // since the last such run
-	// Unmarked has the run read the newest point first, to mark all its damage.
+	// Unmarked says that there may be damage without a mark. No point is complete until one was read whole.
 	Unmarked bool `json:"unmarked,omitempty"`
 }
 

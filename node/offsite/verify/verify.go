@@ -210,6 +210,9 @@ func (c *checker) checkObject(ctx context.Context, reads *errgroup.Group, o obje
 		c.Meter.Add(0, o.size)
 		reads.Go(func() error {
 			err := read()
+			if err == nil && o.listed == marked && c.Mark {
+				_ = c.point.Unmark(ctx, o.name) // else a run sends it again
+			}
 			if err != nil && o.listed == o.size {
 				c.surprises.Add(1)
 			}

@@ -17,7 +17,7 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// incompleteTag is on a bucket until its restore has ended. Its value lets the same request continue.
+// incompleteTag is on a bucket or a filesystem until its restore has ended. Its value lets the same request continue.
 const incompleteTag = "cairn-restore-incomplete"
 
 func (r *restorer) bucket(ctx context.Context) error {
@@ -88,7 +88,7 @@ func (r *restorer) newBucket(ctx context.Context, buckets *bucket.Registry, from
 		if tags, _ := to.Tags(); to.Owner != owner.CanonicalID || !slices.Contains(tags, mark) {
 			return nil, r.nameTaken()
 		}
-		return to, nil
+		return setDocs(ctx, buckets, to, settings)
 	case !store.Is(err, store.KindNotFound):
 		return nil, err
 	case r.S3 == nil:
@@ -103,6 +103,10 @@ func (r *restorer) newBucket(ctx context.Context, buckets *bucket.Registry, from
 	if err != nil {
 		return nil, err
 	}
+	return setDocs(ctx, buckets, to, settings)
+}
+
+func setDocs(ctx context.Context, buckets *bucket.Registry, to *bucket.Bucket, settings bucket.Docs) (*bucket.Bucket, error) {
 	return buckets.Update(ctx, to, func(_ *bucket.Bucket, docs *bucket.Docs) error {
 		for field, doc := range settings {
 			if len(doc) > 0 {

@@ -41,6 +41,11 @@ func Contents(ctx context.Context, point *archive.Point, machines []store.Machin
 			if err != nil {
 				return nil, err
 			}
+			orphans, err := snapshotsWithout(ctx, source, ns, ids)
+			if err != nil {
+				return nil, err
+			}
+			list.Volumes = append(list.Volumes, orphans...)
 			for _, id := range ids {
 				list.Volumes = append(list.Volumes, cmp.Or(names[id], id.String()))
 			}
@@ -50,6 +55,22 @@ func Contents(ctx context.Context, point *archive.Point, machines []store.Machin
 	slices.Sort(list.Volumes)
 	slices.Sort(list.Filesystems)
 	return list, nil
+}
+
+// snapshotsWithout returns the IDs of a family's snapshots that are of none of its volumes.
+func snapshotsWithout(ctx context.Context, source store.Store, family store.NS, volumes []catalog.VolumeID) (ids []string, err error) {
+	for page := (&machine.Snapshots{More: true}); page.More; {
+		page, err = machine.NewClient(source).Snapshots(ctx, family, 0, page.Next, machine.MaxPage)
+		if err != nil {
+			return nil, err
+		}
+		for _, s := range page.Snapshots {
+			if s.State == machine.SnapshotCompleted && !slices.Contains(volumes, catalog.VolumeID{Family: family, Branch: s.Branch}) {
+				ids = append(ids, catalog.SnapshotID{Family: family, Number: s.ID}.String())
+			}
+		}
+	}
+	return ids, nil
 }
 
 func volumesOf(ctx context.Context, source store.Store, family store.NS) (ids []catalog.VolumeID, _ error) {

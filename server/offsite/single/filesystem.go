@@ -39,7 +39,14 @@ func (r *restorer) filesystem(ctx context.Context) error {
 	if err := r.copyFiles(ctx, source, to); err != nil {
 		return fmt.Errorf("filesystem %s is incomplete; delete it and repeat the command: %w", r.NewName, err)
 	}
-	return nil
+	return r.Files.Change(ctx, to, func(s *catalog.Settings) error {
+		s.Tags = slices.DeleteFunc(s.Tags, isIncomplete)
+		return nil
+	})
+}
+
+func isIncomplete(t catalog.Tag) bool {
+	return t.Key == incompleteTag
 }
 
 func (r *restorer) copyFiles(ctx context.Context, source *mount.FS, to *catalog.Filesystem) error {
@@ -74,11 +81,15 @@ func (r *restorer) newFilesystem(ctx context.Context, from *catalog.Filesystem) 
 	if err != nil {
 		return nil, err
 	}
+	settings.Tags = append(settings.Tags, catalog.Tag{Key: incompleteTag, Value: string(r.point.ID)})
 	to, fresh, err := r.Files.Create(ctx, r.NewName, owner.CanonicalID, settings)
-	if err == nil && !fresh {
-		err = r.nameTaken()
+	if err != nil || fresh {
+		return to, err
 	}
-	return to, err
+	if has, err := to.Settings(); err == nil && slices.ContainsFunc(has.Tags, isIncomplete) {
+		return nil, fmt.Errorf("an earlier restore has not finished: %w", r.nameTaken())
+	}
+	return nil, r.nameTaken()
 }
 
 // filesystemProtection returns settings with the tags and the policy of the copy.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cairn-storage/cairn/blockapi/catalog"
 	"github.com/cairn-storage/cairn/blockapi/control"
 	"github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/store"
@@ -13,6 +14,15 @@ import (
 
 func (r *restorer) volume(ctx context.Context) error {
 	from := control.New(control.Config{Store: r.source, Keys: r.sourceKeys, Logger: r.Logger})
+	if id, err := catalog.ParseSnapshotID(r.Name); err == nil && r.Path == "" { // its volume may be gone
+		x, err := from.Snapshot(ctx, control.Operator, id)
+		if err != nil {
+			return r.notInPoint("snapshot", r.Name, err)
+		}
+		v := &control.Volume{ID: x.Volume()}
+		v.Attributes = machine.Attributes{User: x.Owner, Spec: machine.Spec{Size: x.Size, Type: machine.TypeUnlimited}, Encryption: x.Encryption, Tags: x.Tags}
+		return r.copyVolume(ctx, from, v, id.Number)
+	}
 	v, err := from.Resolve(ctx, control.Operator, r.Name)
 	if err != nil {
 		return r.notInPoint("volume", r.Name, err)
@@ -43,6 +53,10 @@ func (r *restorer) volume(ctx context.Context) error {
 			r.damaged("the journal", errors.New(gap))
 		}
 	}
+	return r.copyVolume(ctx, from, v, snapshot)
+}
+
+func (r *restorer) copyVolume(ctx context.Context, from *control.Service, v *control.Volume, snapshot machine.SnapshotID) error {
 	owner, err := r.owner(ctx, v.User)
 	if err != nil {
 		return err
