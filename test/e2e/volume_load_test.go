@@ -1,12 +1,12 @@
 package e2e
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -109,7 +109,9 @@ func (w *diskWriter) step() bool {
 			clear(w.unsynced)
 		}
 	default:
-		return w.load.note(w.check(w.disk, w.want, block, n))
+		return w.load.note(readBlocks(w.disk, block, n, func(block int, got []byte) error {
+			return checkBlock(block, got, w.want[block])
+		}))
 	}
 	if err == nil {
 		w.load.acks.add("volume", began)
@@ -197,19 +199,26 @@ func appendBlock(b []byte, block int, stamp uint64) []byte {
 	return b
 }
 
-// check reads blocks and compares them with what was acknowledged.
-func (w *diskWriter) check(d *workload.Disk, want map[int]uint64, block, n int) error {
+// readBlocks reads n blocks in one request, and calls check for each.
+func readBlocks(d *workload.Disk, block, n int, check func(block int, got []byte) error) error {
 	got := make([]byte, n*blockSize)
 	if err := d.Read(got, int64(block)*blockSize); err != nil {
 		return err
 	}
 	for i := range n {
-		stamp := want[block+i]
-		part := got[i*blockSize : (i+1)*blockSize]
-		if stamp != anything && !slices.Equal(part, appendBlock(nil, block+i, stamp)) {
-			return fmt.Errorf("WRONG DATA in block %d of writer %d: %#x, not what stamp %#x left",
-				block+i, w.id, binary.LittleEndian.Uint64(part), stamp)
+		if err := check(block+i, got[i*blockSize:(i+1)*blockSize]); err != nil {
+			return err
 		}
+	}
+	return nil
+}
+
+// checkBlock compares a block with what was acknowledged.
+func checkBlock(block int, got []byte, stamp uint64) error {
+	var want [blockSize]byte
+	if stamp != anything && !bytes.Equal(got, appendBlock(want[:0], block, stamp)) {
+		return fmt.Errorf("WRONG DATA in block %d of writer %d: %#x, not what stamp %#x left",
+			block, blockOwner(block), binary.LittleEndian.Uint64(got), stamp)
 	}
 	return nil
 }
@@ -237,36 +246,40 @@ func (l *volumeLoad) state() []map[int]uint64 {
 // requireState reads all blocks of an export and compares them with a state.
 func (l *volumeLoad) requireState(t *testing.T, export string, addresses []string, state []map[int]uint64) {
 	t.Helper()
-	l.readAll(t, export, addresses, func(w *diskWriter, d *workload.Disk, block, n int) error {
-		return w.check(d, state[w.id], block, n)
+	l.readAll(t, export, addresses, func(block int, got []byte) error {
+		return checkBlock(block, got, state[blockOwner(block)][block])
 	})
 }
 
-// readAll calls check for all blocks of an export, in runs of one writer each.
-func (l *volumeLoad) readAll(t *testing.T, export string, addresses []string, check func(w *diskWriter, d *workload.Disk, block, n int) error) {
+// readAll calls check for all blocks of an export, which it reads through several connections.
+func (l *volumeLoad) readAll(t *testing.T, export string, addresses []string, check func(block int, got []byte) error) {
 	t.Helper()
 	var wg sync.WaitGroup
-	for i, w := range l.writers {
+	for i := range l.writers {
 		wg.Go(func() {
 			d := workload.NewDisk(t.Context(), export, i, addresses)
 			defer d.Close()
-			for b := 0; b < volumeBlocks; b++ {
-				n := 0
-				for b+n < volumeBlocks && n < runBlocks && blockOwner(b+n) == w.id {
-					n++
-				}
-				if n == 0 {
+			for b := 0; b < volumeBlocks; b += readLength(b) {
+				if blockOwner(b) != i {
 					continue
 				}
-				if err := check(w, d, b, n); err != nil {
+				if err := readBlocks(d, b, readLength(b), check); err != nil {
 					t.Errorf("%s: %v", export, err)
 					return
 				}
-				b += n - 1
 			}
 		})
 	}
 	wg.Wait()
+}
+
+// readLength returns how many blocks readAll requests at a block. It reads every sixteenth run of
+// the first half block by block, and with -long all of them.
+func readLength(block int) int {
+	if block < volumeBlocks/2 && (*long || block/runBlocks%16 == 0) {
+		return 1
+	}
+	return runBlocks
 }
 
 // close ends the connections.

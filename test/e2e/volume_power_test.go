@@ -15,7 +15,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/chaos/testproc"
-	"github.com/cairn-storage/cairn/chaos/workload"
 )
 
 // sectorSize is what a disk writes whole or not at all.
@@ -76,21 +75,12 @@ func losePower(t *testing.T, c *testproc.Cluster, volume string, objects *load) 
 func (l *volumeLoad) requireCovered(t *testing.T, volume string, addresses []string) int {
 	t.Helper()
 	var lost atomic.Int64
-	l.readAll(t, volume, addresses, func(w *diskWriter, d *workload.Disk, block, n int) error {
-		got := make([]byte, n*blockSize)
-		if err := d.Read(got, int64(block)*blockSize); err != nil {
-			return err
+	l.readAll(t, volume, addresses, func(block int, got []byte) error {
+		old, err := l.writers[blockOwner(block)].checkCovered(block, got)
+		if old {
+			lost.Add(1)
 		}
-		for i := range n {
-			old, err := w.checkCovered(block+i, got[i*blockSize:(i+1)*blockSize])
-			if err != nil {
-				return err
-			}
-			if old {
-				lost.Add(1)
-			}
-		}
-		return nil
+		return err
 	})
 	require.False(t, t.Failed(), "what a flush covered must be there")
 	return int(lost.Load())
@@ -106,9 +96,10 @@ func (w *diskWriter) checkCovered(block int, got []byte) (old bool, err error) {
 	if slices.Contains(stamps, anything) || w.want[block] == anything {
 		return false, nil
 	}
+	var want [blockSize]byte
 	for off := 0; off < blockSize; off += sectorSize {
 		i := slices.IndexFunc(stamps, func(stamp uint64) bool {
-			return bytes.Equal(got[off:off+sectorSize], appendBlock(nil, block, stamp)[off:off+sectorSize])
+			return bytes.Equal(got[off:off+sectorSize], appendBlock(want[:0], block, stamp)[off:off+sectorSize])
 		})
 		if i < 0 {
 			return false, fmt.Errorf("WRONG DATA in block %d of writer %d at %d: %x…, and the last flush covered stamp %#x with %#x sent since",
