@@ -19,6 +19,9 @@ import (
 // idleResources is how many buckets, filesystems and volumes the row idle-resources has, of each.
 const idleResources = 10_000
 
+// secondCluster is the folder of the cluster that has them, in the empty cluster's.
+const secondCluster = "full"
+
 // idleCost is what a system uses in a minute without clients.
 type idleCost struct{ cpu, packets float64 }
 
@@ -54,7 +57,7 @@ func manyIdle(ctx context.Context, empty *system) ([]float64, error) {
 
 // startWithIdle starts a second cluster, which ends with the first, and gives it the idle resources.
 func startWithIdle(ctx context.Context, first *system) (*system, error) {
-	s := &system{dir: first.path("full"), binary: first.binary}
+	s := &system{dir: first.path(secondCluster), binary: first.binary}
 	first.onStop(s.stop)
 	if err := os.Mkdir(s.dir, 0o700); err != nil {
 		return nil, err

@@ -87,11 +87,13 @@ func (s *system) path(name string) string { return filepath.Join(s.dir, name) }
 
 func (s *system) keepLogs(out string) error {
 	logs, _ := filepath.Glob(s.path("*.log"))
+	ofSecond, _ := filepath.Glob(s.path(secondCluster + "/*.log"))
+	logs = append(logs, ofSecond...)
 	if len(logs) == 0 {
 		return nil
 	}
 	to := filepath.Join(out, filepath.Base(s.dir))
-	return errors.Join(os.Mkdir(to, 0o755), command(context.Background(), "cp", append(logs, to)...))
+	return errors.Join(os.Mkdir(to, 0o755), command(context.Background(), "cp", append(logs, "--backup=numbered", to)...))
 }
 
 // serve starts a server process that counts for the system and ends with it.
