@@ -8,11 +8,13 @@ import (
 
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/machine"
-	"github.com/cairn-storage/cairn/internal/parallel"
 )
 
-// fileMetrics asks each filesystem, at every scrape, what it has and how fast it may be.
-type fileMetrics struct{ files fileService }
+// fileMetrics reports what each filesystem has and how fast it may be.
+type fileMetrics struct {
+	files   fileService
+	samples fileSamples
+}
 
 var (
 	filesystemLabel = []string{"filesystem"}
@@ -50,18 +52,23 @@ func (m *fileMetrics) Collect(ch chan<- prometheus.Metric) {
 	if err != nil {
 		return
 	}
-	parallel.Do(filesAtOnce, all, func(f *catalog.Filesystem) {
+	samples := m.samples.refresh(all, func(f *catalog.Filesystem) *fileSample {
 		l, err := files.Load(ctx, f)
-		if err != nil || f.Deleting {
-			return
+		if err != nil {
+			return nil
 		}
-		emitLoad(f.ID(), l, ch)
+		s := &fileSample{load: l}
 		if tiers, err := files.Tiers(ctx, f, l.Data); err == nil {
-			for tier, bytes := range tiers {
-				ch <- prometheus.MustNewConstMetric(descTiers, prometheus.GaugeValue, float64(bytes), f.ID(), machine.Tier(tier).String())
-			}
+			s.tiers = tiers[:]
 		}
+		return s
 	})
+	for id, s := range samples {
+		emitLoad(id, s.load, ch)
+		for tier, bytes := range s.tiers {
+			ch <- prometheus.MustNewConstMetric(descTiers, prometheus.GaugeValue, float64(bytes), id, machine.Tier(tier).String())
+		}
+	}
 }
 
 func emitLoad(id string, l *catalog.Load, ch chan<- prometheus.Metric) {

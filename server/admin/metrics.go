@@ -16,7 +16,7 @@ import (
 // what a status says at the moment of the scrape.
 func gatherer(process prometheus.Gatherer, survey surveyor, files fileService) prometheus.Gatherer {
 	own := prometheus.NewRegistry()
-	own.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), &statusMetrics{survey}, &fileMetrics{files})
+	own.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), &statusMetrics{survey}, &fileMetrics{files: files})
 	if process == nil {
 		return own
 	}
