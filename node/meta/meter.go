@@ -112,6 +112,12 @@ func (u *usage) stale() bool {
 	return !u.measured || u.changed > u.bytes/8
 }
 
+func (u *usage) hasSize() bool {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return u.measured
+}
+
 func (u *usage) setSize(bytes int64, median []byte) {
 	u.mu.Lock()
 	defer u.mu.Unlock()

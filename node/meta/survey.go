@@ -18,6 +18,9 @@ import (
 const (
 	// measureTime is how long one survey measures the sizes of a group's ranges. The rest wait.
 	measureTime = 100 * time.Millisecond
+	// catchUpTime is how long a survey may also spend, for all groups, on ranges that have no size yet.
+	// A new leader's group takes part in no balancing until it has them all.
+	catchUpTime = time.Second
 	// A survey names the topRanges largest and busiest ranges of a group, and smallRanges small ones.
 	topRanges   = 8
 	smallRanges = 64
@@ -30,8 +33,9 @@ func (c *Client) Survey(ctx context.Context, node placement.NodeID, q *pb.MetaSu
 
 func (s *Server) survey(_ context.Context, _ fabric.Peer, q *pb.MetaSurvey) (*pb.MetaSurveyReply, error) {
 	reply := &pb.MetaSurveyReply{Short: s.host.Short()}
+	catchUpEnd := time.Now().Add(catchUpTime)
 	for _, g := range s.led() {
-		load, err := s.surveyGroup(g, q)
+		load, err := s.surveyGroup(g, q, catchUpEnd)
 		if err != nil {
 			return nil, err
 		}
@@ -40,7 +44,7 @@ func (s *Server) survey(_ context.Context, _ fabric.Peer, q *pb.MetaSurvey) (*pb
 	return reply, nil
 }
 
-func (s *Server) surveyGroup(g *replica, q *pb.MetaSurvey) (*pb.GroupLoad, error) {
+func (s *Server) surveyGroup(g *replica, q *pb.MetaSurvey, catchUpEnd time.Time) (*pb.GroupLoad, error) {
 	g.meter.surveying.Lock()
 	defer g.meter.surveying.Unlock()
 	term := g.Stats().Term
@@ -62,7 +66,7 @@ func (s *Server) surveyGroup(g *replica, q *pb.MetaSurvey) (*pb.GroupLoad, error
 				continue
 			}
 			u := g.meter.of(r)
-			if u.stale() && time.Since(began) < measureTime {
+			if u.stale() && time.Since(began) < measureTime || !u.hasSize() && time.Now().Before(catchUpEnd) {
 				size, median, err := g.measure(r)
 				if err != nil {
 					return nil, err
