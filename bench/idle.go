@@ -63,12 +63,40 @@ func startWithIdle(ctx context.Context, first *system) (*system, error) {
 		return nil, err
 	}
 	log.Print("idle-resources: creating the resources and waiting for their first checks takes half an hour")
-	for _, step := range []func(context.Context, *system) error{cairnSix.start, createIdle, awaitFirstChecks} {
+	for _, step := range []func(context.Context, *system) error{cairnSix.start, createIdle, awaitSettled} {
 		if err := step(ctx, s); err != nil {
 			return nil, err
 		}
 	}
-	return s, retry.Sleep(ctx, 10*time.Minute) // leaders measure each new range once, a few at a time
+	return s, nil
+}
+
+// awaitSettled waits for the end of the work that the creation has caused. Leaders that followed its load
+// return within six minutes, and a new leader examines its resources once.
+func awaitSettled(ctx context.Context, s *system) error {
+	for range 5 {
+		before, err := leaders(ctx, s)
+		if err := errors.Join(err, retry.Sleep(ctx, 6*time.Minute), awaitFirstChecks(ctx, s)); err != nil {
+			return err
+		}
+		after, err := leaders(ctx, s)
+		log.Printf("idle-resources: the leaders were %v and are %v", before, after)
+		if err != nil || slices.Equal(before, after) {
+			return err
+		}
+	}
+	return errors.New("the leaders of an idle cluster keep changing")
+}
+
+func leaders(ctx context.Context, s *system) (names []string, _ error) {
+	status, err := s.admin.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, g := range status.Metadata.Groups {
+		names = append(names, g.Leader)
+	}
+	return names, nil
 }
 
 func createIdle(ctx context.Context, s *system) error {
