@@ -9,6 +9,7 @@
 //
 //	arena        pooled buffers for bulk data
 //	stack        saves the repeated growth of a goroutine's stack
+//	idlegc       postpones the periodic garbage collection of an idle process
 //	diskfs       the file operations of storage engines; memfs simulates crashes in memory
 //	durable      atomic, synced writes of small files
 //	bootid       the kernel's boot id, which tells a reboot from a process restart

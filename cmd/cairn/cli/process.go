@@ -17,6 +17,7 @@ import (
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/internal/bootid"
 	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/internal/idlegc"
 	"github.com/cairn-storage/cairn/internal/obs"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/config"
@@ -64,6 +65,7 @@ func (p *process) run(ctx context.Context) (err error) {
 		return err
 	}
 	p.running.Go(func() { p.releaseReservation(ctx) })
+	p.running.Go(func() { idlegc.Run(ctx) })
 	if err := p.startServices(ctx); errors.Is(err, errStoppedEarly) {
 		return nil
 	} else if err != nil {
