@@ -14,7 +14,7 @@ import (
 const (
 	// scanAfter is how many bytes in sequence make a scan, and how far its concurrent reads may be apart.
 	scanAfter = 16 << 20
-	// A scan holds up to scanBlobs blobs, each for at most scanHold.
+	// A scan holds up to scanBlobs blobs, each for at most scanHold after it has arrived.
 	scanBlobs = 8
 	scanHold  = time.Second
 	// Once a scan has fetched maxUnused bytes that nobody read, it reads ranges for unusedShare times as many.
@@ -44,7 +44,6 @@ type scannedBlob struct {
 	bytes   *store.Bytes // nil if the fetch failed
 	unread  int
 	users   int // readers, and the scanner while it holds the blob
-	expiry  *time.Timer
 }
 
 // follow notes a client's read.
@@ -75,10 +74,7 @@ func (s *scanner) Get(ctx context.Context, ref store.Ref, off, n int) (*store.By
 		return s.Blobs.Get(ctx, ref, off, n)
 	}
 	if first {
-		if whole, err := s.Blobs.Get(ctx, ref, 0, int(ref.Len)); err == nil {
-			b.bytes = whole
-		}
-		close(b.fetched)
+		s.fetch(ctx, b)
 	}
 	release := func() {
 		s.mu.Lock()
@@ -94,6 +90,18 @@ func (s *scanner) Get(ctx context.Context, ref store.Ref, off, n int) (*store.By
 	}
 	release()
 	return s.Blobs.Get(ctx, ref, off, n)
+}
+
+func (s *scanner) fetch(ctx context.Context, b *scannedBlob) {
+	defer close(b.fetched)
+	if whole, err := s.Blobs.Get(ctx, b.ref, 0, int(b.ref.Len)); err == nil {
+		b.bytes = whole
+	}
+	time.AfterFunc(scanHold, func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.dropLocked(b)
+	})
 }
 
 // use returns the blob to take a range from, or nil. Its first user fetches it.
@@ -125,11 +133,6 @@ func (s *scanner) holdLocked(ref store.Ref) *scannedBlob {
 		s.dropLocked(s.held[0])
 	}
 	b := &scannedBlob{ref: ref, fetched: make(chan struct{}), unread: int(ref.Len), users: 1}
-	b.expiry = time.AfterFunc(scanHold, func() {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		s.dropLocked(b)
-	})
 	s.held = append(s.held, b)
 	return b
 }
@@ -141,7 +144,6 @@ func (s *scanner) dropLocked(b *scannedBlob) {
 	}
 	s.held = slices.Delete(s.held, i, i+1)
 	s.unused += int64(max(b.unread, 0))
-	b.expiry.Stop()
 	s.releaseLocked(b)
 }
 
