@@ -95,15 +95,13 @@ func renderOffsite(b *textBuffer, s *client.Status) {
 	}
 }
 
-// printKit shows a recovery kit, unless it is nil. Only a terminal gets the keys: a log has too many readers.
+// printKit shows a recovery kit, unless it is nil. It hides the keys, because even a terminal may be a container's log.
 func printKit(w io.Writer, kit *client.OffsiteKit) {
 	if kit == nil {
 		return
 	}
-	if !isTerminal(w) {
-		kit.Key = "not shown in a log"
-		kit.BackupKeys = nil
-	}
+	kit.Key = "not shown in a log"
+	kit.BackupKeys = nil
 	text, _ := json.MarshalIndent(kit, "  ", "  ") // it has only strings
 	fmt.Fprintf(w, "\nThe off-site backup cannot be restored without this recovery kit:\n\n  %s\n\n"+
 		"Save it with `cairn offsite kit > kit.json`, and keep that secret file outside the cluster.\n", text)
