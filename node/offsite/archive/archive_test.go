@@ -94,7 +94,7 @@ func TestObjectsAreEncryptedAndBoundToTheirNames(t *testing.T) {
 	ctx, a := t.Context(), newArchive(t)
 	one, other := store.MakeBlobID(1, 2, 3, 4), store.MakeBlobID(1, 2, 3, 5)
 	owner := store.Owner{NS: 7, Key: []byte("secret name")}
-	sealed := a.SealBlob(one, owner, store.NewBytes([][]byte{[]byte("secret "), []byte("data")}, nil))
+	sealed := a.SealBlob(nil, one, owner, store.NewBytes([][]byte{[]byte("secret "), []byte("data")}, nil))
 	require.NotContains(t, string(sealed), "secret")
 	require.Len(t, sealed, BlobSize(owner, len("secret data")))
 	require.NoError(t, errors.Join(a.Store.Put(ctx, a.BlobName(one), sealed), a.Store.Put(ctx, a.BlobName(other), sealed)))

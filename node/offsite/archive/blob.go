@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
+	"slices"
 
 	"github.com/cairn-storage/cairn/internal/xgcm"
 	"github.com/cairn-storage/cairn/store"
@@ -35,9 +36,9 @@ func BlobSize(owner store.Owner, payload int) int {
 	return xgcm.NonceSize + blobHeader + len(owner.Key) + payload + xgcm.Overhead
 }
 
-// SealBlob returns the object of a blob, in new memory.
-func (a Archive) SealBlob(id store.BlobID, owner store.Owner, payload *store.Bytes) []byte {
-	b := make([]byte, xgcm.NonceSize, BlobSize(owner, payload.Len()))
+// SealBlob returns the object of a blob. It uses the memory of buffer if that suffices.
+func (a Archive) SealBlob(buffer []byte, id store.BlobID, owner store.Owner, payload *store.Bytes) []byte {
+	b := slices.Grow(buffer[:0], BlobSize(owner, payload.Len()))[:xgcm.NonceSize]
 	b = binary.BigEndian.AppendUint64(b, uint64(owner.NS))
 	b = binary.BigEndian.AppendUint16(b, uint16(len(owner.Key)))
 	b = append(b, owner.Key...)

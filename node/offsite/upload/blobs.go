@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math/bits"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -26,6 +27,9 @@ const (
 	// maxGaps is how many unreadable blobs an upload names. It tries further ones only once.
 	maxGaps = 200
 )
+
+// sealBuffers has a pool for each power of two. Faulting in new memory costs more than the encryption.
+var sealBuffers [33]sync.Pool
 
 // blobSender brings the blobs of a table's rows to the target, and lists them.
 type blobSender struct {
@@ -136,12 +140,15 @@ func (s *blobSender) copy(ref store.Ref) (unreadable bool, _ error) {
 	if err != nil {
 		return true, err
 	}
-	sealed := s.to.SealBlob(ref.Blob, owner, payload)
+	pool := &sealBuffers[bits.Len32(ref.Len)]
+	buffer, _ := pool.Get().(*[]byte)
+	sealed := s.to.SealBlob(*cmp.Or(buffer, new([]byte)), ref.Blob, owner, payload)
 	payload.Release()
 	if err := s.to.Store.Put(s.ctx, s.to.BlobName(ref.Blob), sealed); err != nil {
 		return false, err
 	}
 	s.table.AddBlob(ref.Blob, int64(len(sealed)))
+	pool.Put(&sealed) // not after an error: a write that was given up may still read it
 	return false, nil
 }
 
