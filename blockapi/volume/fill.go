@@ -79,11 +79,11 @@ func (m *image) runGets(ctx context.Context, r *read, p []byte) error {
 func (m *image) get(ctx context.Context, g *get, p []byte) error {
 	run := crypt.Run{At: g.page, Pages: g.pages, Place: g.place}
 	if g.pages > keptPages && g.n == g.pages*machine.PageSize {
-		return patiently(ctx, func() error { return m.pages.Read(ctx, m.scan, g.ref, run, p[g.at:g.at+g.n]) })
+		return patiently(ctx, func() error { return m.pages.Read(ctx, m.blobs, g.ref, run, p[g.at:g.at+g.n]) })
 	}
 	var b *store.Bytes
 	if err := patiently(ctx, func() (err error) {
-		b, err = m.pages.Get(ctx, m.scan, g.ref, run)
+		b, err = m.pages.Get(ctx, m.blobs, g.ref, run)
 		return err
 	}); err != nil {
 		return err

@@ -221,7 +221,6 @@ func (v *Volume) abandon() {
 	v.log.Fail(v.served())
 	v.tasks.Wait()
 	v.ahead.stop()
-	v.scan.stop()
 	v.log.Stop()
 	v.dropLayers()
 }
