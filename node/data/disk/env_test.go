@@ -2,9 +2,6 @@ package disk
 
 import (
 	"context"
-	"crypto/aes"
-	"crypto/cipher"
-	"encoding/binary"
 	"math/rand/v2"
 	"sync"
 	"sync/atomic"
@@ -98,16 +95,12 @@ func shardOf(id ShardID) Shard {
 }
 
 // content is the one body that a shard may have, or another one by variant.
-// It is a key stream, because the race detector makes a loop over bytes slow.
 func content(id ShardID, n, variant int) []byte {
-	key := binary.LittleEndian.AppendUint64(nil, uint64(id.Blob.Seq()))
-	key = binary.LittleEndian.AppendUint64(key, uint64(id.Index)<<32|uint64(variant))
-	block, err := aes.NewCipher(key)
-	if err != nil {
-		panic(err)
-	}
+	rng := rand.New(rand.NewPCG(uint64(id.Blob.Seq()), uint64(id.Index)<<32|uint64(variant)))
 	b := make([]byte, n)
-	cipher.NewCTR(block, make([]byte, aes.BlockSize)).XORKeyStream(b, b)
+	for i := range b {
+		b[i] = byte(rng.Uint32())
+	}
 	return b
 }
 
