@@ -23,6 +23,7 @@ func delayZones(ctx context.Context, s *system, d time.Duration) error {
 	script := `echo 0 | tee /proc/sys/net/ipv4/conf/*/rp_filter
 ip link set $0 txqueuelen 10000 up
 ip route add default dev $0 table 7
+for priority in 10 20; do while ip rule del priority $priority; do :; done; done # those of an earlier cluster
 ip rule add iif $0 lookup main priority 10`
 	for _, from := range s.cluster.Nodes() {
 		for _, to := range s.cluster.Nodes() {
