@@ -59,6 +59,7 @@ func (l *Log) certifyLocked() {
 		l.mu.certain, l.mu.certified = certain, time.Now()
 	}
 	l.mu.certifying.wake(certain, nil)
+	l.syncLocked() // the next waiters may need holders that are idle
 }
 
 // leaveFailedLocked gets the present segment sealed if a holder that has failed or is slow keeps

@@ -116,6 +116,7 @@ func (l *Log) Append(r *Record) (machine.LSN, error) {
 func (l *Log) Wait(ctx context.Context, lsn machine.LSN, durable bool) error {
 	l.mu.Lock()
 	l.mu.early.note(lsn, durable, !l.mu.syncing.empty())
+	l.sendLocked() // even if two busy holders have taken the record already: the third may be idle
 	list, reached := &l.mu.acking, l.mu.acked
 	if durable {
 		list, reached = &l.mu.syncing, l.mu.durable
@@ -128,7 +129,6 @@ func (l *Log) Wait(ctx context.Context, lsn machine.LSN, durable bool) error {
 	if l.starvedLocked() {
 		l.cfg.Urge()
 	}
-	l.sendLocked()
 	l.syncLocked()
 	l.watchLocked() // even if all replicas are dropped and nothing is sent: their holders may be back
 	l.mu.Unlock()

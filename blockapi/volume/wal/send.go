@@ -174,7 +174,6 @@ func (l *Log) sent(h *holder, r *replica, synced bool, err error) bool {
 		l.failedLocked(h, r, err)
 	}
 	l.advanceLocked()
-	l.syncLocked()
 	l.chooseLocked()
 	return err == nil
 }
