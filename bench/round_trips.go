@@ -26,7 +26,7 @@ const (
 )
 
 var cairnFarApart = setup{"Cairn, six processes, 25 ms between zones", func(ctx context.Context, s *system) error {
-	if err := startSix(ctx, s, testproc.Options{Network: true}); err != nil {
+	if err := startSix(ctx, s, testproc.Options{Network: true, TunedTCP: true}); err != nil {
 		return err
 	}
 	return delayZones(ctx, s, roundTrip/2)

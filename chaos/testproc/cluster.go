@@ -31,6 +31,8 @@ type Options struct {
 	// Network gives every node and mount a network namespace in place of loopback, for [Node.Cut].
 	// The caller's own becomes their router, so it must not be the host's.
 	Network bool
+	// TunedTCP gives those namespaces the TCP settings that the manual recommends, whatever the host has.
+	TunedTCP bool
 	// Clock lets [Cluster.SetClockAhead] and [Node.SetClockAhead] move the clocks of the nodes.
 	Clock bool
 }

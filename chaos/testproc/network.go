@@ -23,10 +23,13 @@ func (l link) enter(bin string, args []string) (string, []string) {
 	return "nsenter", append([]string{"--net=" + l.netns, bin}, args...)
 }
 
+const tuneTCP = `
+nsenter --net="$0" sh -ec "ip route change default via $1.1 congctl cubic; echo 0 >/proc/sys/net/ipv4/tcp_slow_start_after_idle"`
+
 // plugIn returns the link of the node or mount at dir. With Options.Network that is a network
 // namespace with a subnet, whose router is our namespace; it is made at the first call.
 func (c *Cluster) plugIn(dir string) (link, error) {
-	const script = `echo 1 >/proc/sys/net/ipv4/ip_forward
+	script := `echo 1 >/proc/sys/net/ipv4/ip_forward
 unshare --net="$0" ip link set lo up
 ip link add "to-$2" type veth peer name eth0 netns "$0"
 ip address add "$1.1/24" dev "to-$2"
@@ -47,6 +50,9 @@ nsenter --net="$0" sh -ec "ip address add $1.2/24 dev eth0; ip link set eth0 up;
 		return l, err
 	}
 	c.links[dir] = l
+	if c.opts.TunedTCP {
+		script += tuneTCP
+	}
 	return l, command("sh", "-ec", script, l.netns, subnet, number)
 }
 
