@@ -70,6 +70,7 @@ func (s *session) perform(r *request) error {
 // readData answers READ.
 func (s *session) readData(r *request, off int64) error {
 	r.data = arena.Get(int(r.length))
+	r.holes.AllowLoans()
 	if err := s.export.Read(s.ctx, r.data, off, &r.holes); err != nil {
 		return err
 	}

@@ -46,7 +46,7 @@ type Export interface {
 
 	// Read fills p with the bytes at off. A part that reads as zeros need not
 	// be filled if it is told to holes. p holds arbitrary bytes before, maybe
-	// of another volume, so after success each of its bytes must be filled or
+	// of another volume, so after success each of its bytes must be filled, lent or
 	// in a hole. p and holes are the server's: they must not be used after
 	// Read returns.
 	Read(ctx context.Context, p []byte, off int64, holes *Holes) error

@@ -10,6 +10,9 @@ import (
 // filled. Its zero value is ready; it belongs to one call of [Export.Read].
 type Holes struct {
 	runs []hole
+
+	takesLoans bool
+	loans      []loan
 }
 
 // hole is p[from:to].
@@ -40,7 +43,10 @@ func (h *Holes) All() iter.Seq2[int, int] {
 }
 
 // Reset forgets the holes and keeps the memory.
-func (h *Holes) Reset() { h.runs = h.runs[:0] }
+func (h *Holes) Reset() {
+	h.runs = h.runs[:0]
+	h.returnLoans()
+}
 
 // check reports holes that do not lie in order within a buffer of n bytes: a
 // fault of the export, which must not make the reply go wrong.

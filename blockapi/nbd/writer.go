@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/sockio"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -17,6 +18,9 @@ const (
 	// more are gathered.
 	maxBatch      = 64
 	maxBatchBytes = 1 << 20
+
+	// maxUnsent bounds the replies that wait in the kernel, so that its buffers stay in the CPU's cache.
+	maxUnsent = 128 << 10
 
 	// sealed is how much is encrypted at a time: some records of TLS.
 	sealed = 64 << 10
@@ -87,12 +91,17 @@ func newGatherer(c *connection, conn net.Conn) gatherer {
 	if _, ok := conn.(*tls.Conn); ok {
 		return &sealer{conn: c, buf: bufio.NewWriterSize(conn, sealed)}
 	}
-	return &vectored{conn: c}
+	direct, _ := sockio.Wrap(c.raw).(*sockio.Conn)
+	if direct != nil {
+		direct.LimitUnsent(maxUnsent)
+	}
+	return &vectored{conn: c, direct: direct}
 }
 
 // vectored sends a batch by one system call, without a copy.
 type vectored struct {
 	conn    *connection
+	direct  *sockio.Conn // nil unless it is TCP
 	all     net.Buffers
 	pending net.Buffers // what WriteTo has not consumed of all
 }
@@ -104,8 +113,11 @@ func (v *vectored) send(batch []*request) error {
 	}
 	v.conn.allowWriting()
 	v.pending = v.all
+	defer clear(v.all)
+	if v.direct != nil {
+		return v.direct.WriteBuffers(&v.pending)
+	}
 	_, err := v.pending.WriteTo(v.conn.raw)
-	clear(v.all)
 	return err
 }
 

@@ -34,6 +34,7 @@ type ahead struct {
 
 // follow notes a read and begins another piece when half of the last is used up.
 func (a *ahead) follow(ctx context.Context, m *image, off, n int64) {
+	m.scan.follow(off, n)
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.run += n; off != a.next {

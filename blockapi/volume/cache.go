@@ -3,6 +3,8 @@ package volume
 import (
 	"sync/atomic"
 
+	"golang.org/x/sync/semaphore"
+
 	"github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/internal/arena"
 	"github.com/cairn-storage/cairn/store"
@@ -21,6 +23,7 @@ type Cache struct {
 	pages [shards]*sieve[pageKey, []byte]
 	rows  [shards]*sieve[rowKey, *chunk]
 	dirty *pool
+	scans *semaphore.Weighted // bytes of the blobs that a [scanner] holds
 	ids   atomic.Uint64
 
 	reserve reserveUsage
@@ -44,7 +47,7 @@ type rowKey struct {
 // that have little, when others cannot flush.
 func NewCache(bytes int64) *Cache {
 	rows := max(bytes/16, minRows)
-	c := &Cache{size: bytes, dirty: newPool(max(bytes, maxDirty))}
+	c := &Cache{size: bytes, dirty: newPool(max(bytes, maxDirty)), scans: semaphore.NewWeighted(bytes / 8)}
 	for i := range shards {
 		c.pages[i] = newSieve[pageKey](max(bytes-rows, 0)/shards, arena.Put)
 		c.rows[i] = newSieve[rowKey, *chunk](rows/shards, nil)

@@ -160,9 +160,11 @@ type reader interface {
 func (e *env) read(v reader, off int64, n int) []byte {
 	p := fill(n, 0xa5)
 	var holes nbd.Holes
+	holes.AllowLoans() // the model reads without
+	defer holes.Reset()
 	require.NoError(e.t, v.Read(ctx, p, off, &holes))
 	require.NoError(e.t, holes.Fill(p))
-	return p
+	return bytes.Join(holes.AppendContents(nil, p, 0, n), nil)
 }
 
 func fill(n int, b byte) []byte { return bytes.Repeat([]byte{b}, n) }

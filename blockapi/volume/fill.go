@@ -21,9 +21,10 @@ const (
 type get struct {
 	ref         store.Ref
 	page, pages int
-	place       int64 // of the first one in the volume, in pages
-	skip        int   // bytes of the first page that are not wanted
-	at, n       int   // in the buffer; n is 0 if the pages are wanted in the cache only
+	place       int64        // of the first one in the volume, in pages
+	skip        int          // bytes of the first page that are not wanted
+	at, n       int          // in the buffer; n is 0 if the pages are wanted in the cache only
+	lent        *store.Bytes // the pages, if they stand in for that part of the buffer
 }
 
 // fill copies what is in memory, and reports whether that is all. What is not, is in
@@ -66,27 +67,32 @@ func (m *image) fillPages(r *read, x *piece, p []byte) {
 // runGets reads from blobs what was not in memory.
 func (m *image) runGets(ctx context.Context, r *read, p []byte) error {
 	if len(r.gets) == 1 {
-		return m.get(ctx, &r.gets[0], p)
+		return m.get(ctx, &r.gets[0], p, r.lends)
 	}
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(maxGets)
 	for i := range r.gets {
-		g.Go(func() error { return m.get(ctx, &r.gets[i], p) })
+		g.Go(func() error { return m.get(ctx, &r.gets[i], p, r.lends) })
 	}
 	return g.Wait()
 }
 
-func (m *image) get(ctx context.Context, g *get, p []byte) error {
+func (m *image) get(ctx context.Context, g *get, p []byte, lend bool) error {
 	run := crypt.Run{At: g.page, Pages: g.pages, Place: g.place}
-	if g.pages > keptPages && g.n == g.pages*machine.PageSize {
-		return patiently(ctx, func() error { return m.pages.Read(ctx, m.blobs, g.ref, run, p[g.at:g.at+g.n]) })
+	bulk := g.pages > keptPages && g.n == g.pages*machine.PageSize
+	if bulk && !lend {
+		return patiently(ctx, func() error { return m.pages.Read(ctx, m.scan, g.ref, run, p[g.at:g.at+g.n]) })
 	}
 	var b *store.Bytes
 	if err := patiently(ctx, func() (err error) {
-		b, err = m.pages.Get(ctx, m.blobs, g.ref, run)
+		b, err = m.pages.Get(ctx, m.scan, g.ref, run)
 		return err
 	}); err != nil {
 		return err
+	}
+	if bulk {
+		g.lent = b
+		return nil
 	}
 	defer b.Release()
 	gather(p[g.at:g.at+g.n], b.Parts(), g.skip)

@@ -32,6 +32,7 @@ type image struct {
 	id     uint64 // of its rows in the cache
 
 	ahead ahead
+	scan  *scanner
 
 	mu struct {
 		sync.Mutex
@@ -73,6 +74,7 @@ func newImage(cfg *Config, family store.NS, t machine.Target) image {
 	return image{
 		blobs: cfg.Store, rows: machine.NewClient(cfg.Store), family: family, target: t,
 		cache: cfg.Cache, id: cfg.Cache.ids.Add(1),
+		scan: &scanner{Blobs: cfg.Store, memory: cfg.Cache.scans},
 	}
 }
 

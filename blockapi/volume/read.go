@@ -29,6 +29,7 @@ type read struct {
 	gets    []get
 	missing int64       // a chunk whose row is not known; -1: none
 	newest  machine.LSN // of the records
+	lends   bool        // long runs of pages are lent to the reply, not copied
 }
 
 var reads = sync.Pool{New: func() any { return new(read) }}
@@ -39,6 +40,12 @@ func (r *read) reset() {
 			rec.Release()
 		}
 	}
+	for i := range r.gets {
+		if b := r.gets[i].lent; b != nil {
+			b.Release()
+		}
+	}
+	clear(r.gets)
 	clear(r.pieces)
 	r.pieces, r.gets, r.missing, r.newest = r.pieces[:0], r.gets[:0], -1, 0
 }
@@ -80,6 +87,7 @@ func (m *image) read(ctx context.Context, p []byte, off int64, holes *nbd.Holes,
 		r.reset()
 		reads.Put(r)
 	}()
+	r.lends = holes.TakesLoans() && m.pages.Key == nil // decryption writes into p at no cost
 	m.resolve(r, off, len(p), below)
 	if r.missing >= 0 || !m.fill(r, p) {
 		defer m.blobs.Reading()()
@@ -90,6 +98,12 @@ func (m *image) read(ctx context.Context, p []byte, off int64, holes *nbd.Holes,
 	for i := range r.pieces {
 		if x := &r.pieces[i]; x.rec == nil && x.ref.Len == 0 {
 			holes.Add(x.at, x.n)
+		}
+	}
+	for i := range r.gets {
+		if g := &r.gets[i]; g.lent != nil {
+			holes.Lend(g.at, g.lent)
+			g.lent = nil
 		}
 	}
 	return r.newest, nil

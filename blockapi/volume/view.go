@@ -53,4 +53,5 @@ func (v *View) Read(ctx context.Context, p []byte, off int64, holes *nbd.Holes) 
 func (v *View) Close() {
 	v.cancel()
 	v.ahead.stop()
+	v.scan.stop()
 }

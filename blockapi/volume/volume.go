@@ -221,6 +221,7 @@ func (v *Volume) abandon() {
 	v.log.Fail(v.served())
 	v.tasks.Wait()
 	v.ahead.stop()
+	v.scan.stop()
 	v.log.Stop()
 	v.dropLayers()
 }

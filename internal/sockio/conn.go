@@ -32,6 +32,9 @@ type half struct {
 	pool  Pool // with no buf: where the buffer to read into comes from
 	n     int
 	errno syscall.Errno
+
+	vector *net.Buffers // what to write in place of buf
+	parts  []unix.Iovec
 }
 
 // Wrap returns c with direct reads and writes, or c itself if it is not TCP.
@@ -167,6 +170,9 @@ func (h *half) read(fd uintptr) bool {
 // write writes until all is written. It asks to be called again when the
 // connection takes no more.
 func (h *half) write(fd uintptr) bool {
+	if h.vector != nil {
+		return h.writeVector(fd)
+	}
 	for h.n < len(h.buf) {
 		rest := h.buf[h.n:]
 		n, _, errno := syscall.RawSyscall(syscall.SYS_WRITE, fd, uintptr(unsafe.Pointer(&rest[0])), uintptr(len(rest)))
@@ -182,6 +188,11 @@ func (h *half) write(fd uintptr) bool {
 		}
 	}
 	return true
+}
+
+// LimitUnsent does what [Listener.Unsent] describes.
+func (c *Conn) LimitUnsent(bytes int) {
+	_ = c.raw.Control(func(fd uintptr) { _ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, bytes) }) // it works without
 }
 
 // Listener accepts connections as [Wrap] makes them.
@@ -207,7 +218,7 @@ func (l Listener) Accept() (net.Conn, error) {
 	if direct, ok := c.(*Conn); ok {
 		direct.lenient = l.Lenient
 		if l.Unsent > 0 {
-			_ = direct.raw.Control(func(fd uintptr) { _ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, l.Unsent) }) // it works without
+			direct.LimitUnsent(l.Unsent)
 		}
 	}
 	return c, nil
