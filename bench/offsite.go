@@ -179,6 +179,10 @@ func offsiteFirst(ctx context.Context, s *system) ([]float64, error) {
 		return nil, err
 	}
 	log.Printf("p99 %v before and %v during a run; rclone sync took %v of CPU", before, during, time.Duration(servers+own))
+	// For ten seconds the run would yield to rclone as a client, and so include the cluster's idle time.
+	if err := retry.Sleep(ctx, 13*time.Second); err != nil {
+		return nil, err
+	}
 	cpu, _, err := takePoint(ctx, s)
 	return []float64{cpu / (servers + own), float64(during) / float64(before)}, errors.Join(err, empty())
 }

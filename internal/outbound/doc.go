@@ -2,6 +2,6 @@
 // backups, replication and mounted buckets.
 //
 // [Classify] is the one table of which errors are retried, [Watch] times out every phase of a
-// request, and [Configure] applies both to a client of the AWS SDK. Bodies carry Content-MD5 and
-// no other checksum, because that is the one which every store accepts and Object Lock requires.
+// request, and [Configure] applies both to a client of the AWS SDK. By default bodies carry only
+// Content-MD5, because that is the checksum which every store accepts and Object Lock requires.
 package outbound

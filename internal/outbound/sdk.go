@@ -45,6 +45,14 @@ func Configure(o *s3.Options) {
 	})
 }
 
+// WithoutMD5 is an option of one upload, whose store is known to check another checksum.
+func WithoutMD5(o *s3.Options) {
+	o.APIOptions = append(o.APIOptions, func(stack *middleware.Stack) error {
+		_, err := stack.Build.Remove("ContentChecksum")
+		return err
+	})
+}
+
 // retryable applies [Classify]. It leaves errors without a response to the SDK.
 func retryable(err error) aws.Ternary {
 	api, refused := errors.AsType[smithy.APIError](err)

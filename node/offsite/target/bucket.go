@@ -1,12 +1,10 @@
 package target
 
 import (
-	"bytes"
 	"context"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
-	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/cairn-storage/cairn/internal/awsconfig"
@@ -16,6 +14,7 @@ import (
 
 // bucket is a target in an S3 store.
 type bucket struct {
+	at      Location
 	client  *s3.Client
 	objects *offsite.Bucket
 	name    string
@@ -32,7 +31,7 @@ func openBucket(ctx context.Context, at Location) (Store, error) {
 	}
 	name, prefix, _ := strings.Cut(strings.TrimPrefix(at.URL, "s3://"), "/")
 	prefix = strings.TrimPrefix(strings.Trim(prefix, "/")+"/", "/")
-	b := &bucket{client: api, objects: offsite.NewBucket(api, name), name: name, prefix: prefix}
+	b := &bucket{at: at, client: api, objects: offsite.NewBucket(api, name), name: name, prefix: prefix}
 	if at.AsOf.IsZero() {
 		return b, nil
 	}
@@ -49,15 +48,6 @@ func RegionOf(ctx context.Context, at Location) string {
 }
 
 func (b *bucket) Where(name string) string { return b.objects.Where(b.prefix + name) }
-
-// unsignedBody saves a pass over the body. Its MD5 is signed.
-var unsignedBody = s3.WithAPIOptions(v4.SwapComputePayloadSHA256ForUnsignedPayloadMiddleware)
-
-func (b *bucket) Put(ctx context.Context, name string, body []byte) error {
-	key := b.prefix + name
-	_, err := b.client.PutObject(ctx, &s3.PutObjectInput{Bucket: &b.name, Key: &key, Body: bytes.NewReader(body)}, unsignedBody)
-	return b.objects.Failed("write", key, err)
-}
 
 func (b *bucket) Get(ctx context.Context, name string) ([]byte, error) { return b.get(ctx, name, nil) }
 

@@ -14,7 +14,7 @@ import (
 
 const (
 	// A pace is how many of the largest blobs a node sends at a time. Below 1, it rests between them.
-	minPace, maxPace = 0.2, 4
+	minPace, maxPace = 0.1, 4
 	maxSending       = maxPace * store.MaxBlob
 	maxRest          = time.Second
 	// Each second the pace falls if the clients' slowdown is above maxSlowdown, and else rises.

@@ -27,8 +27,8 @@ func TestUploadsYieldToClients(t *testing.T) {
 			return float64(worked) / float64(d)
 		}
 		require.Equal(t, 1.0, busy(0, time.Second), "without clients")
-		require.Less(t, busy(100, time.Second), 0.25, "it starts slowly")
-		require.Greater(t, busy(100, time.Minute), 0.8)
-		require.InDelta(t, 0.25, busy(200, time.Minute), 0.05)
+		require.Less(t, busy(100, time.Second), 0.15, "it starts slowly")
+		require.Greater(t, busy(100, time.Minute), 0.7)
+		require.InDelta(t, 0.17, busy(200, time.Minute), 0.05)
 	})
 }
