@@ -80,8 +80,8 @@ func (s *Service) verifyJob() schedule.Job {
 			return schedule.After(interval-age, "the next check"), nil
 		}
 		// Damage that was found once is a reason to look for more.
-		request.All = last.Faults > 0 || state.Damage.Unmarked
-		_, err := s.Verify(ctx, request, &record.Meter{})
+		request.All = last.Faults > 0 || state.Damage.Unmarked || state.FullRead.Directories > 0
+		_, err := s.verify(ctx, request, &record.Meter{}, request.All)
 		if err != nil && ctx.Err() == nil {
 			_, _ = at.update(ctx, func(r *record.Record) error { // else the job's own error shows
 				r.VerifyError = brief(err.Error())

@@ -19,6 +19,11 @@ const maxRecorded = 5
 // Verify checks a point. The status shows the result if it is about the newest point or has damage,
 // and the next run replaces the damaged objects that the cluster still has.
 func (s *Service) Verify(ctx context.Context, x client.OffsiteVerifyRequest, meter *record.Meter) (*client.OffsiteVerification, error) {
+	return s.verify(ctx, x, meter, false)
+}
+
+// verify is [Service.Verify]. With resumable, it continues the cluster's unfinished full read.
+func (s *Service) verify(ctx context.Context, x client.OffsiteVerifyRequest, meter *record.Meter, resumable bool) (*client.OffsiteVerification, error) {
 	at, err := s.site()
 	if err != nil {
 		return nil, err
@@ -38,7 +43,12 @@ func (s *Service) Verify(ctx context.Context, x client.OffsiteVerifyRequest, met
 	defer s.Keep(ctx, point)()
 	own := point.Folder == at.folder && x.AsOf.IsZero()
 	point.Store = s.link.To(point.Store)
-	report, found, err := Report(ctx, point, verify.Options{Depth: verify.Reading(x.All), Machines: s.cfg.Machines, Meter: meter, Mark: own})
+	options := verify.Options{Depth: verify.Reading(x.All), Machines: s.cfg.Machines, Meter: meter, Mark: own}
+	if resumable && own {
+		options.Resume = before.FullRead
+		options.Checkpoint = at.checkpoints(ctx, before.FullRead, point)
+	}
+	report, found, err := Report(ctx, point, options)
 	if err != nil {
 		return nil, err
 	}
@@ -58,13 +68,29 @@ func (s *Service) Verify(ctx context.Context, x client.OffsiteVerifyRequest, met
 		r.Verified.Affected = nil // more people may read the status than the names of objects
 		if report.Read == report.Objects && !older {
 			r.Damage.Unmarked = false
+			r.FullRead = record.Cursor{}
 		}
 		if report.Faults > 0 {
-			r.Damage.Report(found.Unmarked)
+			r.ReportDamage(found.Unmarked)
 		}
 		return nil
 	})
 	return report, err
+}
+
+// checkpoints returns the function that advances the record's cursor, until somebody else changes that.
+func (at site) checkpoints(ctx context.Context, cursor record.Cursor, point *archive.Point) func(int) {
+	began := cmp.Or(cursor.Point, point.ID.Time())
+	saved := cursor.Directories > 0
+	return func(directories int) {
+		_, err := at.update(ctx, func(r *record.Record) error {
+			if !saved || r.FullRead.Point.Equal(began) {
+				r.FullRead = record.Cursor{Point: began, Directories: directories}
+			}
+			return nil
+		})
+		saved = saved || err == nil // else a later read repeats more
+	}
 }
 
 // NoteDamage records the damaged objects that a restore has met, as a verification would.
@@ -83,7 +109,7 @@ func (s *Service) NoteDamage(ctx context.Context, point *archive.Point, damaged 
 		if n := int64(len(damaged)); r.Verified == nil || r.Verified.Faults < n {
 			r.Verified = &client.OffsiteVerification{Point: string(point.ID), At: s.cfg.Now().UTC(), Objects: n, Faults: n, Damaged: first(names, maxRecorded)}
 		}
-		r.Damage.Report(unmarked)
+		r.ReportDamage(unmarked)
 		return nil
 	})
 	return err

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"fmt"
+	"iter"
 	"path"
 	"slices"
 	"strings"
@@ -72,6 +73,33 @@ func (v *Inventory) Parts() (parts []Part) {
 		parts = append(parts, Part{first, count})
 	}
 	return parts
+}
+
+// End returns the number of directories up to the end of the part.
+func (p Part) End() int { return p.first + p.count }
+
+// Split divides a part and its blobs, in order, into parts of up to about size blobs or of one directory.
+func (p Part) Split(blobs map[store.BlobID]uint32, size int) iter.Seq2[Part, map[store.BlobID]uint32] {
+	count := p.count
+	for count > 1 && len(blobs)*count > size*p.count {
+		count /= 2
+	}
+	return func(yield func(Part, map[store.BlobID]uint32) bool) {
+		ids := make([][]store.BlobID, p.count/count)
+		for id := range blobs {
+			i := (int(bucketOf(id)) - p.first) / count
+			ids[i] = append(ids[i], id)
+		}
+		for i := range ids {
+			some := map[store.BlobID]uint32{}
+			for _, id := range ids[i] {
+				some[id] = blobs[id]
+			}
+			if !yield(Part{p.first + i*count, count}, some) {
+				return
+			}
+		}
+	}
 }
 
 // Needed returns the blobs of a part with the sizes of their objects. An unreadable list is passed

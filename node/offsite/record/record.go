@@ -33,8 +33,9 @@ type Record struct {
 	// Failed is when the last run failed.
 	Failed time.Time `json:"failed,omitzero"`
 	// Garbage says that points have expired since the last sweep.
-	Garbage bool   `json:"garbage,omitempty"`
-	Damage  Damage `json:"damage,omitzero"`
+	Garbage  bool   `json:"garbage,omitempty"`
+	Damage   Damage `json:"damage,omitzero"`
+	FullRead Cursor `json:"full_read,omitzero"`
 	// InUse has the points that are being read, with the time until which they do not expire.
 	InUse map[string]time.Time `json:"in_use,omitempty"`
 	// Unaccepted has the namespaces of [client.OffsiteStatus.Dropped], with their descriptions.
@@ -49,10 +50,19 @@ type Damage struct {
 	Unmarked bool `json:"unmarked,omitempty"`
 }
 
-// Report adds a finding.
-func (d *Damage) Report(unmarked bool) {
-	d.Reports++
-	d.Unmarked = d.Unmarked || unmarked
+// ReportDamage adds a finding.
+func (r *Record) ReportDamage(unmarked bool) {
+	r.Damage.Reports++
+	if unmarked {
+		r.Damage.Unmarked = true
+		r.FullRead = Cursor{} // it may be among the objects that were read
+	}
+}
+
+// Cursor is how far the cluster's own read of all objects has come. It is zero if none is unfinished.
+type Cursor struct {
+	Point       time.Time `json:"point"`       // of the point with which it began; later blobs are unread
+	Directories int       `json:"directories"` // of blobs
 }
 
 // Lease gives one task at a time the right to change the target.

@@ -66,6 +66,10 @@ type Options struct {
 	Meter    *record.Meter
 	// Mark has damaged objects marked at the target.
 	Mark bool
+	// Resume continues a check of the depth All that set marks. Checkpoint, if set, is told the
+	// [record.Cursor.Directories] with which this one can be continued.
+	Resume     record.Cursor
+	Checkpoint func(directories int)
 }
 
 type checker struct {
@@ -115,7 +119,7 @@ func (c *checker) checkLists(ctx context.Context, inventory *archive.Inventory) 
 		if err != nil {
 			return err
 		}
-		if err := c.checkBlobs(ctx, part, needed, len(needed)*len(parts)); err != nil {
+		if err := c.checkPart(ctx, part, needed, len(needed)*len(parts)); err != nil {
 			return err
 		}
 	}
@@ -163,6 +167,9 @@ func (c *checker) checkBlobs(ctx context.Context, part archive.Part, needed map[
 			c.listed.add(id)
 		}
 		c.checkObject(ctx, reads, object{c.point.BlobName(id), size, listed}, total, func() error {
+			if listed == size && c.readBefore(part, id) {
+				return nil
+			}
 			_, _, err := c.point.Blob(ctx, id)
 			return err
 		})
