@@ -119,12 +119,15 @@ type OffsiteRestoreRequest struct {
 // OffsiteRestored is the result of a restore.
 type OffsiteRestored struct {
 	Point string `json:"point"`
-	Items int64  `json:"items"`
-	Bytes int64  `json:"bytes"`
+	// Account owns the copy of one resource.
+	Account string `json:"account,omitempty"`
+	Items   int64  `json:"items"`
+	Bytes   int64  `json:"bytes"`
 	// Faults counts the items that could not be restored, and Damaged names the first of them.
 	Faults  int64    `json:"faults"`
 	Damaged []string `json:"damaged,omitempty"`
-	// Notes says how access to the copy of one resource differs from that to the original.
+	// Notes says how access to the copy of one resource differs from that to the original, and
+	// whether its account is now over a quota.
 	Notes []string `json:"notes,omitempty"`
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"golang.org/x/sync/errgroup"
 
@@ -68,6 +69,9 @@ func dropJournal(ctx context.Context, families *machine.Client, v *Volume, to ma
 // chunksAtOnce is how many chunks a [Restore] copies at a time.
 const chunksAtOnce = 4
 
+// stagedTag is on the snapshot that a [Restore] fills. Its value is the name of the new volume.
+const stagedTag = "cairn:offsite-restore"
+
 // Restore copies a volume of an off-site point into a new one, which appears when it is complete.
 type Restore struct {
 	From, To *Service // From runs on the point
@@ -93,8 +97,12 @@ func (r *Restore) Run(ctx context.Context) error {
 	if store.Is(r.To.checkKey(ctx, r.Owner, want), store.KindNotFound) {
 		want.Key = ""
 	}
+	if err := r.discardEarlier(ctx); err != nil {
+		return err
+	}
 	start := &machine.StartSnapshot{Size: r.Volume.Size, Timeout: 60}
 	start.Description = "restoring " + r.Name + " from an off-site point"
+	start.Tags = []machine.Tag{{Key: stagedTag, Value: r.Name}}
 	staged, err := r.To.StartSnapshot(ctx, r.Owner, catalog.SnapshotID{}, want, start)
 	if err != nil {
 		return err
@@ -102,8 +110,25 @@ func (r *Restore) Run(ctx context.Context) error {
 	err = r.create(ctx, staged.ID)
 	ctx, cancel := undoing(ctx)
 	defer cancel()
-	defer r.To.host.Tidy(staged.ID.Family)
-	return cmp.Or(err, r.To.families.DeleteSnapshot(ctx, staged.ID.Family, &machine.DeleteSnapshot{Snapshot: staged.ID.Number}))
+	return cmp.Or(err, r.discard(ctx, staged.ID))
+}
+
+// discardEarlier deletes what other restores to the same name have staged. One that still runs then fails.
+func (r *Restore) discardEarlier(ctx context.Context) error {
+	for x, err := range r.To.Snapshots(ctx, r.Owner, false, catalog.SnapshotID{}) {
+		if err == nil && slices.Contains(x.Tags, machine.Tag{Key: stagedTag, Value: r.Name}) && x.State != machine.SnapshotRecoverable {
+			err = r.discard(ctx, x.ID)
+		}
+		if err != nil && !store.Is(err, store.KindNotFound) {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *Restore) discard(ctx context.Context, staged catalog.SnapshotID) error {
+	defer r.To.host.Tidy(staged.Family)
+	return r.To.families.DeleteSnapshot(ctx, staged.Family, &machine.DeleteSnapshot{Snapshot: staged.Number})
 }
 
 func (r *Restore) create(ctx context.Context, staged catalog.SnapshotID) error {

@@ -3,6 +3,7 @@ package backup
 import (
 	"context"
 	"crypto/rand"
+	"fmt"
 	"path"
 	"strings"
 
@@ -15,7 +16,8 @@ import (
 // directory becomes the root, and anything else the root's only entry. Like [Archive.Import] it
 // keeps a marker file there until all is durable.
 //
-// A file whose data is [store.KindCorrupt] is left out and reported to damaged, under each of its names.
+// A file whose data is [store.KindCorrupt] is reported to damaged, under each of its names. It gets
+// one new name in their place, and zeroes for what is lost.
 func Transfer(ctx context.Context, source *mount.FS, src string, fs *mount.FS, copied func(inodes, bytes int64), damaged func(file string, err error)) error {
 	from, err := Stat(ctx, source, src)
 	if err != nil {
@@ -67,7 +69,7 @@ func Stat(ctx context.Context, fs *mount.FS, at string) (*machine.Attr, error) {
 	return resolve(ctx, fs, machine.Root, at)
 }
 
-// transfer passes a walker's records to a builder, except for unreadable files.
+// transfer passes a walker's records to a builder, and renames damaged files.
 type transfer struct {
 	walker     *walker
 	to         *builder
@@ -78,12 +80,28 @@ type transfer struct {
 }
 
 func (t *transfer) contents(ctx context.Context, f mount.File, a *machine.Attr) error {
-	err := t.walker.read(ctx, f, a)
+	err := t.walker.read(ctx, salvaged{f, func(err error) { t.unreadable[a.Ino] = err }}, a)
 	if !store.Is(err, store.KindCorrupt) {
 		return err
 	}
-	t.unreadable[a.Ino] = err
+	t.unreadable[a.Ino] = err // the rest of its extents is unknown
 	return nil
+}
+
+// salvaged is a file that reads as zeroes where its data is corrupt.
+type salvaged struct {
+	mount.File
+	lost func(error)
+}
+
+func (f salvaged) Read(ctx context.Context, p []byte, off int64) (int, error) {
+	n, err := f.File.Read(ctx, p, off)
+	if !store.Is(err, store.KindCorrupt) {
+		return n, err
+	}
+	f.lost(err)
+	clear(p)
+	return len(p), nil
 }
 
 func (t *transfer) emit(ctx context.Context, r *record) error {
@@ -97,11 +115,18 @@ func (t *transfer) emit(ctx context.Context, r *record) error {
 	t.copied(0, int64(len(r.data)))
 	in := t.to.top()
 	why := t.unreadable[in.attr.Ino]
-	if err := t.apply(r); err != nil || why == nil {
+	if err := t.apply(r); err != nil || why == nil || r.kind != kindEnd {
 		return err
 	}
-	// That was the end of an unreadable file.
-	t.damaged(t.to.path(in.name), why)
-	_, err := t.to.fs.Remove(ctx, &machine.Remove{Dir: t.to.top().ino, Name: in.name})
+	dir := t.to.top().ino
+	name := damagedName(in.name)
+	t.damaged(fmt.Sprintf("%s (what is left of it is in %s)", t.to.path(in.name), name), why)
+	_, err := t.to.fs.Rename(ctx, &machine.Rename{Dir: dir, Name: in.name, ToDir: dir, ToName: name, NoReplace: true})
 	return err
+}
+
+// damagedName returns a name that no application opens, and that no later entry of the source has.
+func damagedName(name string) string {
+	suffix := ".damaged-" + rand.Text()[:8]
+	return strings.ToValidUTF8(name[:min(len(name), machine.MaxName-len(suffix))], "") + suffix
 }

@@ -4,6 +4,9 @@
 // Versions keep their ids, times, ETags, checksums, metadata and tags. Data is copied as it is stored
 // and only its key is wrapped again, so SSE-C objects need no client's key. Retention, legal holds and
 // ACLs are left behind. Each version appears atomically, and a copy may be repeated.
+//
+// A current version that cannot be read becomes a delete marker with its id, so that no older version
+// passes for it. A repeated copy tries it again.
 package bucketcopy
 
 import (
@@ -103,6 +106,9 @@ func (c *Copy) copyVersion(ctx context.Context, rules machine.Rules, v *machine.
 	switch {
 	case isLost(err):
 		c.Damaged(fmt.Sprintf("key %q, version %v", v.Key, v.ID()), err)
+		if v.Latest && rules.Versioning != machine.Unversioned {
+			return x.run(ctx, true)
+		}
 	case err != nil:
 		return fmt.Errorf("copy key %q: %w", v.Key, err)
 	default:

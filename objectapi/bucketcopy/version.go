@@ -21,10 +21,14 @@ type versionCopy struct {
 func (x *versionCopy) run(ctx context.Context, marker bool) error {
 	ns := x.To.Bucket.NS()
 	_, err := x.dest.Get(ctx, ns, x.key, machine.Window{Of: x.id})
-	if _, isMarker := errors.AsType[*machine.MarkerError](err); err == nil || isMarker {
+	switch _, isMarker := errors.AsType[*machine.MarkerError](err); {
+	case isMarker && !marker: // it stands in for a version that an earlier copy could not read
+		if _, err := x.dest.Delete(ctx, ns, x.key, machine.Removal{Of: x.id}); err != nil {
+			return err
+		}
+	case err == nil || isMarker:
 		return nil // an earlier copy has brought it
-	}
-	if !store.Is(err, store.KindNotFound) {
+	case !store.Is(err, store.KindNotFound):
 		return err
 	}
 	if marker {

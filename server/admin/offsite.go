@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"time"
 
@@ -18,6 +19,7 @@ import (
 type offsiteHandler struct {
 	service  *offsite.Service
 	restores *single.Cluster
+	accounts accountHandler
 }
 
 // offsiteLine is a line of a long response: the progress each second, and then a result or an error.
@@ -65,7 +67,21 @@ func (h offsiteHandler) restore(ctx context.Context, x client.OffsiteRestoreRequ
 	if x.AsOf.IsZero() {
 		_ = h.service.NoteDamage(ctx, point, damaged) // the result names them too
 	}
+	if err == nil {
+		result.Notes = append(result.Notes, h.quotaNotes(ctx, result.Account)...)
+	}
 	return result, err
+}
+
+// quotaNotes warns if a copy has taken its account over a quota of objects or bytes, which stops no restore.
+func (h offsiteHandler) quotaNotes(ctx context.Context, account string) []string {
+	switch over, err := h.accounts.overQuota(ctx, account); {
+	case err != nil:
+		return []string{fmt.Sprintf("the quota of account %s could not be checked: %v", account, err)}
+	case over:
+		return []string{fmt.Sprintf("account %s is now over its quota, so its writes fail; delete data, or raise it with `cairn account quota %[1]s`", account)}
+	}
+	return nil
 }
 
 // answerWithProgress runs long work on the request's JSON body, until the client hangs up. The work

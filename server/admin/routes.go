@@ -36,9 +36,10 @@ func (s *Server) routes(running Services) *http.ServeMux {
 	rangeHandler{nodes, files}.register(m)
 	upgradeHandler{nodes, files}.register(m)
 	backupHandler{nodes, cfg.Keys, cfg.BucketKeys, journals}.register(m)
-	offsiteHandler{running.Offsite, running.Restores}.register(m.onlyIf(running.Offsite != nil, errNoOffsite))
+	accounts := accountHandler{nodes, cfg.IAM, cfg.Keys, volumes, files}
+	offsiteHandler{running.Offsite, running.Restores, accounts}.register(m.onlyIf(running.Offsite != nil, errNoOffsite))
 	credentialHandler{nodes, files, dev}.register(m)
-	accountHandler{nodes, cfg.IAM, cfg.Keys, volumes, files}.register(m)
+	accounts.register(m)
 	accessKeyHandler{cfg.IAM}.register(m)
 	analyzerHandler{running.Analyzer}.register(m.onlyIf(running.Analyzer != nil, errNoAnalyzer))
 	auditHandler{cfg.IAM, running.Audit}.register(m)

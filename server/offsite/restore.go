@@ -126,6 +126,10 @@ func (r Restore) load(ctx context.Context, order *restore.Order, meter *record.M
 		}
 	}
 	cluster := node.RestoreTarget(r.Node)
+	if short := cluster.Shortfall(ctx, contents); short > 0 {
+		r.Logger.Error("the point is larger than this cluster, so the restore will probably fail", "missing_mib", short>>20,
+			"next", "start again with empty disks that are larger, unless much of the data is archived or was deleted in the week before the point")
+	}
 	keys, err := order.Keys()
 	if err != nil {
 		return err

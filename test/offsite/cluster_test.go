@@ -48,6 +48,7 @@ type cluster struct {
 	groups   int
 	offsite  config.Offsite
 	rootKeys rootkey.Ring
+	log      slog.Handler
 	behind   atomic.Int64 // nanoseconds, of the engine's clock
 
 	cell     *local.Cell
@@ -61,6 +62,7 @@ type cluster struct {
 // newCluster returns a cluster that is not started, and that takes one point by itself.
 func newCluster(t *testing.T, layout local.Layout, to target.Location) *cluster {
 	c := &cluster{t: t, dir: t.TempDir(), layout: layout, groups: 3, offsite: config.Default().Offsite}
+	c.log = slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelError})
 	c.offsite.Target = to.URL
 	c.offsite.Endpoint = to.Endpoint
 	c.offsite.Interval = 1000 * time.Hour
@@ -79,7 +81,7 @@ func (c *cluster) tryStart(ctx context.Context) error {
 	t := c.t
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelError}))
+	log := slog.New(c.log)
 	cell := must(local.Open(ctx, local.Config{
 		Dir: c.dir, Layout: c.layout, Machines: server.StateMachines(), Logger: log,
 		Clock: func() time.Time { return time.Now().Add(-time.Duration(c.behind.Load())) },

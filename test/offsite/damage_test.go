@@ -2,6 +2,7 @@ package offsite
 
 import (
 	"errors"
+	"maps"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -98,7 +99,10 @@ func TestDamageIsNamedAndTheRestRestored(t *testing.T) {
 	require.Len(t, must(c.restoreOne(p, "bucket", "data", "", "copy"))(t).Damaged, 2)
 	require.Equal(t, c.objects("data", "sound"), c.objects("copy", ""))
 	require.Len(t, must(c.restoreOne(p, "filesystem", "home", "", "copy"))(t).Damaged, 1)
-	require.Equal(t, state{"sound": c.files("home")["sound"]}, c.files("copy"))
+	copied := c.files("copy")
+	require.Len(t, copied, 2)
+	maps.DeleteFunc(copied, func(name, _ string) bool { return strings.HasPrefix(name, "ann/cut.damaged-") })
+	require.Equal(t, state{"sound": c.files("home")["sound"]}, copied)
 
 	healed := c.point()
 	c.await("the next run to mend it", func(s *client.OffsiteStatus) bool { return s.Verified.Point == healed.ID && s.Verified.Faults == 0 })

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/cairn-storage/cairn/internal/capacity"
+	"github.com/cairn-storage/cairn/node/offsite/archive"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
@@ -58,4 +60,18 @@ func successor(p *placement.Policy, old, current []placement.Policy) placement.P
 	}
 	next, _ := placement.Select(current, p.Class, size) // the standard class stands in for any other
 	return next
+}
+
+// Shortfall returns how many bytes a point has beyond the room of a cluster that has loaded none of it,
+// and else 0. It is an estimate, because a point also lists blobs that were deleted since its bases.
+func (c Cluster) Shortfall(ctx context.Context, from *archive.Contents) int64 {
+	begun := slices.ContainsFunc(from.Map.PGs(), func(pg *placement.PG) bool { return c.Root.View().PG(pg.ID) != nil })
+	if begun {
+		return 0
+	}
+	space := c.Blobs.Space(ctx, 0, capacity.Current)
+	if !space.Known {
+		return 0
+	}
+	return max(from.BlobBytes-int64(space.Writable), 0)
 }

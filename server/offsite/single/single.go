@@ -89,8 +89,9 @@ func (r *restorer) owner(ctx context.Context, original string) (iam.Account, err
 	account, err := r.IAM.Find(ctx, original)
 	if store.Is(err, store.KindNotFound) {
 		r.result.Notes = append(r.result.Notes, "the original's account is gone, so the copy belongs to root and has no tags")
-		return r.IAM.Find(ctx, iam.RootAccount)
+		account, err = r.IAM.Find(ctx, iam.RootAccount)
 	}
+	r.result.Account = account.Name
 	return account, err
 }
 

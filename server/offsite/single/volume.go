@@ -20,8 +20,8 @@ func (r *restorer) volume(ctx context.Context) error {
 			return r.notInPoint("snapshot", r.Name, err)
 		}
 		v := &control.Volume{ID: x.Volume()}
-		v.Attributes = machine.Attributes{User: x.Owner, Spec: machine.Spec{Size: x.Size, Type: machine.TypeUnlimited}, Encryption: x.Encryption, Tags: x.Tags}
-		return r.copyVolume(ctx, from, v, id.Number)
+		v.Attributes = machine.Attributes{User: x.Owner, Spec: machine.Spec{Size: x.Size, Type: machine.TypeUnlimited}, Encryption: x.Encryption}
+		return r.copyVolume(ctx, from, v, id.Number, x)
 	}
 	v, err := from.Resolve(ctx, control.Operator, r.Name)
 	if err != nil {
@@ -35,7 +35,6 @@ func (r *restorer) volume(ctx context.Context) error {
 			return err
 		}
 	}
-	snapshot := machine.SnapshotID(r.point.Volumes[v.ID.String()])
 	if r.Path != "" {
 		id, err := from.ResolveSnapshot(ctx, control.Operator, r.Name+"@"+r.Path)
 		if err != nil {
@@ -45,18 +44,20 @@ func (r *restorer) volume(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		snapshot = id.Number
 		v.Spec = specFor(v.Spec, x.Size)
+		return r.copyVolume(ctx, from, v, id.Number, x)
 	}
+	snapshot := machine.SnapshotID(r.point.Volumes[v.ID.String()])
 	for _, gap := range r.point.Gaps {
 		if snapshot == 0 && strings.HasPrefix(gap, "volume "+v.ID.String()) {
 			r.damaged("the journal", errors.New(gap))
 		}
 	}
-	return r.copyVolume(ctx, from, v, snapshot)
+	return r.copyVolume(ctx, from, v, snapshot, nil)
 }
 
-func (r *restorer) copyVolume(ctx context.Context, from *control.Service, v *control.Volume, snapshot machine.SnapshotID) error {
+// copyVolume makes the copy. chosen is the snapshot that the request names, or nil.
+func (r *restorer) copyVolume(ctx context.Context, from *control.Service, v *control.Volume, snapshot machine.SnapshotID, chosen *control.Snapshot) error {
 	owner, err := r.owner(ctx, v.User)
 	if err != nil {
 		return err
@@ -67,10 +68,37 @@ func (r *restorer) copyVolume(ctx context.Context, from *control.Service, v *con
 	} else if !store.Is(err, store.KindNotFound) {
 		return err
 	}
+	if chosen != nil {
+		v.Tags, err = r.withTagsOf(ctx, chosen, v.Tags)
+		if err != nil {
+			return err
+		}
+	}
 	v.Tags = slices.DeleteFunc(v.Tags, func(t machine.Tag) bool { return owner.CanonicalID != v.User || !keepsTag(t.Key) })
+	if len(v.Tags) > machine.MaxTags {
+		v.Tags = v.Tags[:machine.MaxTags]
+		r.result.Notes = append(r.result.Notes, "the copy has the snapshot's tags, but no room for all of the volume's")
+	}
 	r.meter.Begin("copying chunks", 0)
 	x := control.Restore{From: from, To: r.Volumes, Volume: v, Snapshot: snapshot, Name: r.NewName, Owner: owner.CanonicalID, Copied: r.copied, Damaged: r.damaged}
 	return x.Run(ctx)
+}
+
+// withTagsOf returns a snapshot's latest tags, and then those of the others that have other keys.
+func (r *restorer) withTagsOf(ctx context.Context, x *control.Snapshot, others []machine.Tag) ([]machine.Tag, error) {
+	live, err := r.Volumes.Snapshot(ctx, control.Operator, x.ID)
+	if err == nil {
+		x = live
+	} else if !store.Is(err, store.KindNotFound) {
+		return nil, err
+	}
+	tags := slices.DeleteFunc(slices.Clone(x.Tags), func(t machine.Tag) bool { return t.Key == catalog.NameTag })
+	for _, other := range others {
+		if !slices.ContainsFunc(tags, func(t machine.Tag) bool { return t.Key == other.Key }) {
+			tags = append(tags, other)
+		}
+	}
+	return tags, nil
 }
 
 // specFor returns a volume's spec with the size of its snapshot, unless its type or its IOPS need more.
