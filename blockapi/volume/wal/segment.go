@@ -193,6 +193,7 @@ func (l *Log) beginBestLocked(first, least int) {
 // was not acknowledged is sent again: to whoever recovers the log it is the same,
 // as an LSN means one record in all segments of an epoch.
 func (l *Log) beginLocked(at int) {
+	l.sendLocked() // an idle holder of the present segment may lack its last records
 	end := l.mu.acked
 	if s := l.presentLocked(); s != nil {
 		s.end = end

@@ -34,5 +34,9 @@ func (l *Log) Reject(err error) {
 	if l.starvedLocked() && l.mu.last > l.mu.acked && time.Since(l.mu.moved) > stuckAfter {
 		l.mu.acking.wake(maxLSN, err)
 		l.mu.syncing.wake(maxLSN, err)
+		if !l.mu.certifying.empty() && l.mu.acked > l.mu.durable {
+			l.mu.syncing.add(l.mu.acked) // they may wait for an ended segment to be synced and sealed
+			l.syncLocked()
+		}
 	}
 }
