@@ -74,6 +74,10 @@ func (s *session) readData(r *request, off int64) error {
 	if err := s.export.Read(s.ctx, r.data, off, &r.holes); err != nil {
 		return err
 	}
+	if parts := r.holes.Borrowed(r.data); parts != nil {
+		s.replyBorrowed(r, parts)
+		return nil
+	}
 	if s.style == styleSimple || r.has(cmdFlagDF) {
 		if err := r.holes.Fill(r.data); err != nil {
 			return err

@@ -48,7 +48,7 @@ func (l *lender) Read(_ context.Context, p []byte, _ int64, holes *Holes) error 
 
 func TestRepliesHaveLentBytesInPlace(t *testing.T) {
 	forStyles(t, func(t *testing.T, s style) {
-		for _, layout := range []string{"l", "llf-l-fl", "-flf", "f-"} {
+		for _, layout := range []string{"l", "lll", "llf-l-fl", "-flf", "f-"} {
 			l := &lender{memExports: twoVolumes(), layout: layout, released: make(chan struct{}, len(layout))}
 			c := dial(t, newTestServer(t, Config{Exports: l})).attach(s, "v")
 			got := c.do(cmdRead, 0, 0, uint64(len(layout)*leastHole), nil).data

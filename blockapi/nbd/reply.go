@@ -78,7 +78,7 @@ func (s *session) replyRead(r *request) {
 	switch {
 	case s.style == styleSimple:
 		r.replySimple(0)
-		r.out = r.holes.AppendContents(r.out, r.data, 0, len(r.data))
+		r.out = append(r.out, r.data)
 	default:
 		at := 0
 		for _, h := range r.holes.runs {
@@ -98,7 +98,7 @@ func (s *session) appendData(r *request, from, to int) {
 	b := r.grow(s.chunkLen() + 8)
 	s.putChunk(b, r, r.doneAt(to), chunkOffsetData, 8+to-from)
 	binary.BigEndian.PutUint64(b[s.chunkLen():], r.offset+uint64(from))
-	r.out = r.holes.AppendContents(append(r.out, b), r.data, from, to)
+	r.out = append(r.out, b, r.data[from:to])
 }
 
 // appendHole appends a chunk for a hole.

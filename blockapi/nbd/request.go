@@ -68,10 +68,11 @@ type request struct {
 	err      error    // refused already by the reader
 
 	// The reply.
-	data  []byte   // what READ read, from the arena
-	holes Holes    // in data
-	head  []byte   // the headers and small payloads
-	out   [][]byte // slices of head and data, in the order they are sent
+	data     []byte   // what READ read, from the arena
+	holes    Holes    // in data
+	borrowed int      // bytes that are sent in place of data
+	head     []byte   // the headers and small payloads
+	out      [][]byte // slices of head and data, in the order they are sent
 }
 
 // maxKeptHead is how much memory for headers a free slot keeps.
@@ -83,6 +84,7 @@ func (r *request) recycle() {
 	arena.Put(r.write)
 	r.data, r.write, r.err, r.held = nil, nil, nil, 0
 	r.contexts = r.contexts[:0]
+	r.borrowed = 0
 	r.holes.Reset()
 	clear(r.out)
 	r.out = r.out[:0]

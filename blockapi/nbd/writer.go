@@ -60,7 +60,7 @@ func (s *session) send(batch []*request) error {
 
 // gather adds what else is ready to be sent.
 func (s *session) gather(batch []*request) []*request {
-	bytes := len(batch[0].data)
+	bytes := len(batch[0].data) + batch[0].borrowed
 	yielded := false
 	for len(batch) < maxBatch && bytes < maxBatchBytes {
 		select {
@@ -69,7 +69,7 @@ func (s *session) gather(batch []*request) []*request {
 				return batch
 			}
 			batch = append(batch, r)
-			bytes += len(r.data)
+			bytes += len(r.data) + r.borrowed
 		default:
 			if yielded {
 				return batch

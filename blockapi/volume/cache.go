@@ -23,7 +23,7 @@ type Cache struct {
 	pages [shards]*sieve[pageKey, []byte]
 	rows  [shards]*sieve[rowKey, *chunk]
 	dirty *pool
-	scans *semaphore.Weighted // bytes of the blobs that a [scanner] holds
+	scans *semaphore.Weighted // bytes of the blobs that a [scanner] holds; an eighth on top of size
 	ids   atomic.Uint64
 
 	reserve reserveUsage

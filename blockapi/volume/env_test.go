@@ -163,8 +163,11 @@ func (e *env) read(v reader, off int64, n int) []byte {
 	holes.AllowLoans() // the model reads without
 	defer holes.Reset()
 	require.NoError(e.t, v.Read(ctx, p, off, &holes))
+	if parts := holes.Borrowed(p); parts != nil {
+		return bytes.Join(parts, nil)
+	}
 	require.NoError(e.t, holes.Fill(p))
-	return bytes.Join(holes.AppendContents(nil, p, 0, n), nil)
+	return p
 }
 
 func fill(n int, b byte) []byte { return bytes.Repeat([]byte{b}, n) }

@@ -14,9 +14,15 @@ import (
 const (
 	// scanAfter is how many bytes in sequence make a scan, and how far its concurrent reads may be apart.
 	scanAfter = 16 << 20
-	// A scan holds up to scanBlobs blobs, each for at most scanHold after it has arrived.
+	// A scan holds up to scanBlobs blobs, each for at most scanHold after it has arrived. Replies may keep
+	// blobs for longer, up to maxLive in all.
 	scanBlobs = 4
 	scanHold  = time.Second
+	maxLive   = scanBlobs + 2
+	// scanPatience is how long a whole blob may take before its readers ask for their ranges.
+	scanPatience = 2 * time.Second
+	// maxOutliers is how many small reads elsewhere, such as of a filesystem's metadata, may interrupt a sequence.
+	maxOutliers = 8
 	// Once a scan has fetched maxUnused bytes that nobody read, it reads ranges for unusedShare times as many.
 	maxUnused   = 32 << 20
 	unusedShare = 8
@@ -28,13 +34,15 @@ type scanner struct {
 	store.Blobs
 	memory *semaphore.Weighted // of all volumes
 
-	mu     sync.Mutex
-	start  int64          // where the sequence began
-	end    int64          // how far it has come
-	read   int64          // its bytes
-	unused int64          // bytes fetched in vain, less a share of those read since
-	paused bool           // until unused is zero
-	held   []*scannedBlob // oldest first
+	mu       sync.Mutex
+	start    int64          // where the sequence began
+	end      int64          // how far it has come
+	read     int64          // its bytes
+	unused   int64          // bytes fetched in vain, less a share of those read since
+	paused   bool           // until unused is zero
+	outliers int            // since the last read in the sequence
+	live     int            // blobs that are held or in replies
+	held     []*scannedBlob // oldest first
 }
 
 // scannedBlob is a blob that a scan holds.
@@ -51,10 +59,15 @@ func (s *scanner) follow(off, n int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if off < s.end-scanAfter || off > s.end+scanAfter {
+		if n < leastAhead && s.outliers < maxOutliers {
+			s.outliers++
+			return
+		}
 		s.start = off
 		s.end = off
 		s.read = 0
 	}
+	s.outliers = 0
 	s.end = max(s.end, off+n)
 	s.read += n
 	s.unused = max(s.unused-n/unusedShare, 0)
@@ -94,14 +107,26 @@ func (s *scanner) Get(ctx context.Context, ref store.Ref, off, n int) (*store.By
 
 func (s *scanner) fetch(ctx context.Context, b *scannedBlob) {
 	defer close(b.fetched)
+	ctx, cancel := context.WithTimeout(ctx, scanPatience)
+	defer cancel()
 	if whole, err := s.Blobs.Get(ctx, b.ref, 0, int(b.ref.Len)); err == nil {
 		b.bytes = whole
+	} else {
+		s.pause()
 	}
 	time.AfterFunc(scanHold, func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.dropLocked(b)
 	})
+}
+
+// pause has ranges read for a while, because the next whole blobs may fail too.
+func (s *scanner) pause() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.unused = max(s.unused, maxUnused)
+	s.paused = true
 }
 
 // use returns the blob to take a range from, or nil. Its first user fetches it.
@@ -115,7 +140,7 @@ func (s *scanner) use(ref store.Ref, off, n int) (b *scannedBlob, first bool) {
 	switch {
 	case i >= 0:
 		b = s.held[i]
-	case n >= leastAhead && s.activeLocked() && s.memory.TryAcquire(int64(ref.Len)):
+	case n >= leastAhead && s.activeLocked() && s.live < maxLive && s.memory.TryAcquire(int64(ref.Len)):
 		b = s.holdLocked(ref)
 	default:
 		return nil, false
@@ -134,6 +159,7 @@ func (s *scanner) holdLocked(ref store.Ref) *scannedBlob {
 	}
 	b := &scannedBlob{ref: ref, fetched: make(chan struct{}), unread: int(ref.Len), users: 1}
 	s.held = append(s.held, b)
+	s.live++
 	return b
 }
 
@@ -155,6 +181,7 @@ func (s *scanner) releaseLocked(b *scannedBlob) {
 	if b.bytes != nil {
 		b.bytes.Release()
 	}
+	s.live--
 	s.memory.Release(int64(b.ref.Len))
 }
 

@@ -28,6 +28,7 @@ type countedBlobs struct {
 
 func (c *countedBlobs) Get(_ context.Context, ref store.Ref, _, n int) (*store.Bytes, error) {
 	if c.rejectWhole && n == int(ref.Len) {
+		c.gets.Add(1)
 		return nil, errTest
 	}
 	c.gets.Add(1)
@@ -52,13 +53,14 @@ func TestScansFetchLittleInVain(t *testing.T) {
 		"a hot region":      {step: func(int) int { return random.IntN(12) }, live: 4, gets: 1, bytes: 1.01},
 		"strides":           {step: func(i int) int { return 4 * i }, live: 4, gets: 1, bytes: 1},
 		"mostly dead blobs": {step: inSequence, live: 1, gets: 1, bytes: 1.02 + 1.0/unusedShare},
-		"only ranges work":  {step: inSequence, live: 4, rejectWhole: true, gets: 1, bytes: 1},
+		"only ranges work":  {step: inSequence, live: 4, rejectWhole: true, gets: 1.01, bytes: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			blobs := &countedBlobs{zeros: make([]byte, blob), rejectWhole: c.rejectWhole}
 			s := scanner{Blobs: blobs, memory: NewCache(512 << 20).scans}
 			for i := range reads {
 				step := c.step(i)
+				s.follow(1<<40, 4096) // a filesystem's metadata
 				s.follow(int64(step)*scanStep, scanStep)
 				b, err := s.Get(ctx, store.Ref{Len: blob, CRC: uint32(step / c.live)}, step%c.live*scanStep, scanStep)
 				require.NoError(t, err)
