@@ -51,9 +51,22 @@ type BackgroundJob struct {
 func (j BackgroundJob) Timing(now time.Time) string {
 	switch {
 	case j.Started != nil:
-		return "for " + max(now.Sub(*j.Started), 0).Round(time.Second).String()
+		return "for " + roughly(now.Sub(*j.Started))
 	case j.Due != nil:
-		return "in " + max(j.Due.Sub(now), 0).Round(time.Second).String()
+		return "in " + roughly(j.Due.Sub(now))
 	}
 	return "due"
+}
+
+// roughly writes a duration in one unit.
+func roughly(d time.Duration) string {
+	switch {
+	case d >= 48*time.Hour:
+		return fmt.Sprintf("%.0fd", d.Hours()/24)
+	case d >= 2*time.Hour:
+		return fmt.Sprintf("%.0fh", d.Hours())
+	case d >= 2*time.Minute:
+		return fmt.Sprintf("%.0fm", d.Minutes())
+	}
+	return fmt.Sprintf("%.0fs", max(d.Seconds(), 0))
 }

@@ -54,7 +54,7 @@ func createRootKey(v *visit) (*action, error) {
 	account := v.part("account")
 	var id, secret string
 	return &action{title: "Create a root access key", back: toAccount(account), intro: ui.P("The key may do everything in the account. Its secret is shown once."), plan: fixed(step{
-		command: sh("cairn iam key add", account), done: "The access key of the account " + account, result: func() any { return v.newKey(id, secret) },
+		command: sh("cairn iam key create", account), done: "The access key of the account " + account, result: func() any { return v.newKey(id, secret) },
 		run: func() error {
 			key, err := v.Admin.CreateAccessKey(v.ctx, account)
 			if err == nil {
@@ -67,7 +67,7 @@ func createRootKey(v *visit) (*action, error) {
 
 func deleteRootKey(v *visit) (*action, error) {
 	id := v.query("id")
-	a := keyDeletion(id, step{command: sh("cairn iam key remove", id), done: "Deleted the key.", run: func() error { return v.Admin.DeleteAccessKey(v.ctx, id) }})
+	a := keyDeletion(id, step{command: sh("cairn iam key delete", id), done: "Deleted the key.", run: func() error { return v.Admin.DeleteAccessKey(v.ctx, id) }})
 	a.back = toAccount(v.part("account"))
 	return a, nil
 }

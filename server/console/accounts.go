@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/server/console/ui"
 )
@@ -83,6 +84,7 @@ func (v *visit) usageOf(name string, quota *client.Quota) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	quota.Buckets = cmp.Or(quota.Buckets, iam.DefaultBuckets)
 	table := ui.NewTable(nil, "Resource", ">Used", ">Quota", "Share")
 	for _, l := range quotaLimits {
 		limit := l.of(quota)
@@ -104,7 +106,7 @@ func createAccount(v *visit) (*action, error) {
 	return &action{title: "Create an account", back: toAccounts, fields: []ui.Field{needed("name", "Name", "")}, plan: func(in *input) step {
 		name := in.required("name")
 		return step{
-			command: sh("cairn account add", name), done: "Created the account " + name + ". Create a root key for it next.", next: to(toAccount(name).URL),
+			command: sh("cairn account create", name), done: "Created the account " + name + ". Create a root key for it next.", next: to(toAccount(name).URL),
 			run: func() error { return failure(v.Admin.CreateAccount(v.ctx, name)) },
 		}
 	}}, nil
@@ -116,7 +118,7 @@ func changeQuota(v *visit) (*action, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &action{title: "Quota", submit: "Save", back: toAccount(name), intro: ui.P("Sizes are written like 10 TiB. An empty field means no quota.")}
+	a := &action{title: "Quota", submit: "Save", back: toAccount(name), intro: ui.P("Sizes are written like 10 TiB. An empty field means no quota, or a million buckets.")}
 	for _, l := range quotaLimits {
 		a.fields = append(a.fields, filled(line(l.flag, l.label, ""), l.exact(l.of(now))))
 	}
@@ -142,6 +144,6 @@ func deleteAccount(v *visit) (*action, error) {
 	return &action{
 		title: "Delete the account", back: toAccount(name), name: name, intro: ui.P("The account must have no buckets, filesystems or targets."),
 		loss: "Its users, groups, roles, policies and access keys are lost.",
-		plan: fixed(step{command: sh("cairn account remove", name), done: "Deleted the account.", next: to("/accounts"), run: func() error { return v.Admin.DeleteAccount(v.ctx, name) }}),
+		plan: fixed(step{command: sh("cairn account delete", name), done: "Deleted the account.", next: to("/accounts"), run: func() error { return v.Admin.DeleteAccount(v.ctx, name) }}),
 	}, nil
 }

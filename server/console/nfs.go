@@ -50,7 +50,7 @@ func allowNFS(v *visit) (*action, error) {
 	}
 	fields := []ui.Field{
 		needed("network", "Network", "An IP address, or a prefix such as 10.0.0.0/16. A rule that it already has is replaced."),
-		toggle("readonly", "Allow no changes", "", false),
+		toggle("readonly", "Read-only", "", false),
 		toggle("root", "Let root act as root", "Otherwise it acts as nobody, who cannot write to a new filesystem.", false),
 	}
 	if len(now.OtherStatements) > 0 && !now.Enabled {

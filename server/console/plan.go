@@ -100,16 +100,20 @@ func planProgress(p *client.PlanProgress) any {
 	return append(parts, when(len(p.Drains) > 0, any(drains)))
 }
 
+// asClause fits the description of a code, such as "RS(3,3), survives …", into a sentence.
+func asClause(code string) string { return strings.Replace(code, ", survives", ", which survives", 1) }
+
 func describePlan(p *client.Plan) any {
 	var effects []string
 	for _, r := range p.Replicas[:min(len(p.Replicas), pageRows)] {
 		effects = append(effects, "the replica of "+r.Group+" on "+r.From+cmp.Or(when(r.To != "", " moves to "+r.To), " is removed"))
 	}
 	for _, policy := range p.NewPolicies {
-		effects = append(effects, "new data uses "+policy)
+		effects = append(effects, "new data uses "+asClause(policy))
 	}
 	for _, r := range p.Reencode {
-		effects = append(effects, fmt.Sprintf("data in %s is re-encoded to %s, from %s to %s on disks", r.From, r.To, ui.Bytes(r.Bytes), ui.Bytes(r.NewBytes)))
+		from, _, _ := strings.Cut(r.From, ", ")
+		effects = append(effects, fmt.Sprintf("%s on disks in %s are re-encoded to %s in %s", ui.Bytes(r.Bytes), from, ui.Bytes(r.NewBytes), asClause(r.To)))
 		if r.FromClass != r.ToClass {
 			effects = append(effects, fmt.Sprintf("data of the %s class moves to the %s class", r.FromClass, r.ToClass))
 		}

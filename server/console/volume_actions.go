@@ -172,7 +172,7 @@ func createSchedule(v *visit) (*action, error) {
 		key, value, _ := strings.Cut(in.text("tag"), "=")
 		s := client.Schedule{Name: in.required("name"), TagKey: strings.TrimSpace(key), TagValue: strings.TrimSpace(value), EveryHours: int(in.small("every")), Keep: int(in.small("keep"))}
 		return step{
-			command: sh("cairn volume schedule add", s.Name, flag("--tag", s.TagKey+"="+s.TagValue), "--every", fmt.Sprint(s.EveryHours, "h"), "--keep", s.Keep),
+			command: sh("cairn volume schedule create", s.Name, flag("--tag", s.TagKey+"="+s.TagValue), "--every", fmt.Sprint(s.EveryHours, "h"), "--keep", s.Keep),
 			done:    "Added the schedule.", run: func() error { return failure(v.Admin.CreateSchedule(v.ctx, s)) },
 		}
 	}}, nil
@@ -181,6 +181,6 @@ func createSchedule(v *visit) (*action, error) {
 func deleteSchedule(v *visit) (*action, error) {
 	name := v.query("name")
 	return &action{title: "Delete the schedule", back: toVolumes, name: name, loss: "Its volumes get no more snapshots. Those that exist stay.", plan: fixed(step{
-		command: sh("cairn volume schedule remove", name), done: "Deleted the schedule.", run: func() error { return v.Admin.DeleteSchedule(v.ctx, name) },
+		command: sh("cairn volume schedule delete", name), done: "Deleted the schedule.", run: func() error { return v.Admin.DeleteSchedule(v.ctx, name) },
 	})}, nil
 }

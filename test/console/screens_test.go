@@ -240,6 +240,13 @@ func TestKillAZoneAndWatchItHeal(t *testing.T) {
 	require.NotContains(t, b.text(), "Survives the loss", "only the headline says what a failure would do")
 	b.visit("degraded", "/", narrow, wide)
 	b.visit("degraded-buckets", "/buckets", narrow, wide)
+	if *screenshots != "" {
+		const pages = "/what-if /nodes/a1 /nodes/b1 /buckets/bucket /volumes /filesystems /usage /audit /operations " +
+			"/operations/repair /operations/jobs /operations/metadata /operations/upgrade /operations/backups"
+		for path := range strings.FieldsSeq(pages) {
+			b.visit("degraded"+strings.ReplaceAll(path, "/", "-"), path, narrow, wide)
+		}
+	}
 
 	b.follow("What if")
 	b.follow("Start stopped nodes")

@@ -122,7 +122,7 @@ func runDev(ctx context.Context, g *global, o devOptions) (err error) {
 func serveDev(ctx context.Context, g *global, o devOptions, log *slog.Logger) (err error) {
 	quiet := len(o.command) > 0
 	if !quiet && !g.json {
-		fmt.Fprintf(g.err, "starting %d nodes in %d zones in %s …\n", o.layout.Zones*o.layout.Nodes, o.layout.Zones, o.settings.Dir)
+		fmt.Fprintf(g.err, "starting %s in %s in %s …\n", counted(o.layout.Zones*o.layout.Nodes, "node"), counted(o.layout.Zones, "zone"), o.settings.Dir)
 	}
 	rootKeys, err := rootKeysOf(o.settings.Encryption)
 	if err != nil {
