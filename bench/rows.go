@@ -70,9 +70,12 @@ var groups = []group{
 
 // encryptingGroups repeat some of the rows beside peers that encrypt.
 var encryptingGroups = []group{
-	{setups: []setup{cairnHTTPS, minioEncrypting}, rows: encryptingRows(map[string]float64{
-		"put-8m-six": 0.75, "get-8m-six": 0.5, "put-4k": 0.12, "get-4k": 0.1,
-	})},
+	{setups: []setup{cairnHTTPS, minioEncrypting}, rows: append(
+		encryptingRows(map[string]float64{"put-8m-six": 0.75, "get-8m-six": 0.5}),
+		// These have fewer operations, because MinIO takes long for them.
+		row{"encrypting-put-4k", "PUT 4 KiB, 64 clients", 0.12, putObjects(4*kib, 64, 2000)},
+		row{"encrypting-get-4k", "GET 4 KiB, 64 clients", 0.1, getObjects(4*kib, 64, 2000, 4000)},
+	)},
 	{setups: []setup{cairnSix, cephEncrypting}, repeated: true, rows: encryptingRows(map[string]float64{
 		"volume-write": 0.6, "volume-read": 0.75, "volume-randread": 0.3, "volume-randwrite": 0.12, "volume-flush": 0.35,
 	})},
