@@ -97,12 +97,10 @@ func (r *Restore) Run(ctx context.Context) error {
 	if store.Is(r.To.checkKey(ctx, r.Owner, want), store.KindNotFound) {
 		want.Key = ""
 	}
-	if err := r.discardEarlier(ctx); err != nil {
-		return err
-	}
 	start := &machine.StartSnapshot{Size: r.Volume.Size, Timeout: 60}
 	start.Description = "restoring " + r.Name + " from an off-site point"
 	start.Tags = []machine.Tag{{Key: stagedTag, Value: r.Name}}
+	r.discardEarlier(ctx, start)
 	staged, err := r.To.StartSnapshot(ctx, r.Owner, catalog.SnapshotID{}, want, start)
 	if err != nil {
 		return err
@@ -114,16 +112,16 @@ func (r *Restore) Run(ctx context.Context) error {
 }
 
 // discardEarlier deletes what other restores to the same name have staged. One that still runs then fails.
-func (r *Restore) discardEarlier(ctx context.Context) error {
+// The tag alone proves nothing, but nobody can change a description.
+func (r *Restore) discardEarlier(ctx context.Context, like *machine.StartSnapshot) {
 	for x, err := range r.To.Snapshots(ctx, r.Owner, false, catalog.SnapshotID{}) {
-		if err == nil && slices.Contains(x.Tags, machine.Tag{Key: stagedTag, Value: r.Name}) && x.State != machine.SnapshotRecoverable {
+		if err == nil && x.Description == like.Description && slices.Equal(x.Tags, like.Tags) && x.State != machine.SnapshotRecoverable {
 			err = r.discard(ctx, x.ID)
 		}
-		if err != nil && !store.Is(err, store.KindNotFound) {
-			return err
+		if err != nil {
+			r.To.log.Info("the snapshot of an interrupted restore may remain", "volume", r.Name, "err", err)
 		}
 	}
-	return nil
 }
 
 func (r *Restore) discard(ctx context.Context, staged catalog.SnapshotID) error {

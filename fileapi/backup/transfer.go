@@ -88,6 +88,9 @@ func (t *transfer) contents(ctx context.Context, f mount.File, a *machine.Attr) 
 	return nil
 }
 
+// salvageBlock is the unit in which a failed read is narrowed down.
+const salvageBlock = 4 << 10
+
 // salvaged is a file that reads as zeroes where its data is corrupt.
 type salvaged struct {
 	mount.File
@@ -99,9 +102,17 @@ func (f salvaged) Read(ctx context.Context, p []byte, off int64) (int, error) {
 	if !store.Is(err, store.KindCorrupt) {
 		return n, err
 	}
-	f.lost(err)
-	clear(p)
-	return len(p), nil
+	if len(p) <= salvageBlock {
+		f.lost(err)
+		clear(p)
+		return len(p), nil
+	}
+	half := max(len(p)/2/salvageBlock, 1) * salvageBlock
+	if n, err := f.Read(ctx, p[:half], off); err != nil || n < half {
+		return n, err
+	}
+	n, err = f.Read(ctx, p[half:], off+int64(half))
+	return half + n, err
 }
 
 func (t *transfer) emit(ctx context.Context, r *record) error {

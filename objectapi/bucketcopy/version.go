@@ -16,16 +16,15 @@ type versionCopy struct {
 	source, dest *machine.Client
 	key          string
 	id           machine.VersionID
+	standIn      bool // a marker has the id, because an earlier copy could not read the version
 }
 
 func (x *versionCopy) run(ctx context.Context, marker bool) error {
 	ns := x.To.Bucket.NS()
 	_, err := x.dest.Get(ctx, ns, x.key, machine.Window{Of: x.id})
 	switch _, isMarker := errors.AsType[*machine.MarkerError](err); {
-	case isMarker && !marker: // it stands in for a version that an earlier copy could not read
-		if _, err := x.dest.Delete(ctx, ns, x.key, machine.Removal{Of: x.id}); err != nil {
-			return err
-		}
+	case isMarker && !marker:
+		x.standIn = true
 	case err == nil || isMarker:
 		return nil // an earlier copy has brought it
 	case !store.Is(err, store.KindNotFound):
@@ -50,8 +49,30 @@ func (x *versionCopy) run(ctx context.Context, marker bool) error {
 	if err != nil {
 		return err
 	}
-	_, err = x.dest.Put(ctx, ns, x.key, &machine.Put{Meta: attributes, Body: body, Size: o.Size, MD5: o.MD5, Algorithm: o.Checksum.Algorithm, Sum: o.Checksum.Sum})
-	return err
+	return x.commit(ctx, func(ctx context.Context) error {
+		_, err := x.dest.Put(ctx, ns, x.key, &machine.Put{Meta: attributes, Body: body, Size: o.Size, MD5: o.MD5, Algorithm: o.Checksum.Algorithm, Sum: o.Checksum.Sum})
+		return err
+	})
+}
+
+// commit makes the version exist. A marker that stands in for it goes only now, and returns after a failure.
+func (x *versionCopy) commit(ctx context.Context, create func(context.Context) error) error {
+	if !x.standIn {
+		return create(ctx)
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
+	defer cancel()
+	_, err := x.dest.Delete(ctx, x.To.Bucket.NS(), x.key, machine.Removal{Of: x.id})
+	if store.ReasonOf(err) == machine.ReasonReplicated {
+		return nil // the marker is a client's
+	}
+	if err == nil {
+		err = create(ctx)
+	}
+	if err != nil {
+		return errors.Join(err, x.run(ctx, true))
+	}
+	return nil
 }
 
 // attributes returns those of the copy.
@@ -73,7 +94,10 @@ func (x *versionCopy) upload(ctx context.Context, u *machine.Upload) error {
 	}
 	parts, err := x.copyParts(ctx, id, u.Class)
 	if err == nil {
-		_, err = x.dest.Complete(ctx, ns, x.key, id, &machine.Complete{Parts: parts})
+		err = x.commit(ctx, func(ctx context.Context) error {
+			_, err := x.dest.Complete(ctx, ns, x.key, id, &machine.Complete{Parts: parts})
+			return err
+		})
 	}
 	if err != nil {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)

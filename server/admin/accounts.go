@@ -75,8 +75,8 @@ func (h accountHandler) accountUsage(r *http.Request) (any, error) {
 	return used, nil
 }
 
-// overQuota reports whether an account's buckets or filesystems hold more than they may.
-func (h accountHandler) overQuota(ctx context.Context, name string) (bool, error) {
+// overQuota reports whether an account's resources of the kind "bucket" or "filesystem" hold more than they may.
+func (h accountHandler) overQuota(ctx context.Context, name, kind string) (bool, error) {
 	a, err := h.users.Find(ctx, name)
 	if err != nil {
 		return false, err
@@ -84,10 +84,10 @@ func (h accountHandler) overQuota(ctx context.Context, name string) (bool, error
 	settings, err := h.users.ReadSettings(ctx, &iam.Identity{CanonicalID: a.CanonicalID, DisplayName: a.Name})
 	limit := settings.Quota
 	var used iam.Quota
-	if err == nil && max(limit.Bytes, limit.Objects) > 0 {
+	if err == nil && kind == "bucket" && max(limit.Bytes, limit.Objects) > 0 {
 		err = h.usedInBuckets(ctx, a.CanonicalID, &used)
 	}
-	if err == nil && limit.FileBytes > 0 {
+	if err == nil && kind == "filesystem" && limit.FileBytes > 0 {
 		err = h.usedInFilesystems(ctx, a.CanonicalID, &used)
 	}
 	over := func(used, limit int64) bool { return limit > 0 && used > limit }

@@ -68,18 +68,18 @@ func (h offsiteHandler) restore(ctx context.Context, x client.OffsiteRestoreRequ
 		_ = h.service.NoteDamage(ctx, point, damaged) // the result names them too
 	}
 	if err == nil {
-		result.Notes = append(result.Notes, h.quotaNotes(ctx, result.Account)...)
+		result.Notes = append(result.Notes, h.quotaNotes(ctx, result.Account, x.Kind)...)
 	}
 	return result, err
 }
 
 // quotaNotes warns if a copy has taken its account over a quota of objects or bytes, which stops no restore.
-func (h offsiteHandler) quotaNotes(ctx context.Context, account string) []string {
-	switch over, err := h.accounts.overQuota(ctx, account); {
+func (h offsiteHandler) quotaNotes(ctx context.Context, account, kind string) []string {
+	switch over, err := h.accounts.overQuota(ctx, account, kind); {
 	case err != nil:
 		return []string{fmt.Sprintf("the quota of account %s could not be checked: %v", account, err)}
 	case over:
-		return []string{fmt.Sprintf("account %s is now over its quota, so its writes fail; delete data, or raise it with `cairn account quota %[1]s`", account)}
+		return []string{fmt.Sprintf("account %s is now over its quota, and cannot write to any %s; delete data, or raise it with `cairn account quota %[1]s`", account, kind)}
 	}
 	return nil
 }

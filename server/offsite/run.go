@@ -149,7 +149,7 @@ func (r *run) markAll(ctx context.Context) error {
 		return ctx.Err() // a partial point is better than none
 	}
 	r.suspect = false
-	return r.change(ctx, func(state *record.Record) { state.Damage.Unmarked = false })
+	return r.change(ctx, func(state *record.Record) { state.ReadAll(r.state) })
 }
 
 const suspectGap = "the target has damaged objects, and not all are known until `cairn offsite verify --all` or the cluster's own check has ended"

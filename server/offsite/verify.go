@@ -44,16 +44,17 @@ func (s *Service) verify(ctx context.Context, x client.OffsiteVerifyRequest, met
 	own := point.Folder == at.folder && x.AsOf.IsZero()
 	point.Store = s.link.To(point.Store)
 	options := verify.Options{Depth: verify.Reading(x.All), Machines: s.cfg.Machines, Meter: meter, Mark: own}
-	if resumable && own {
-		options.Resume = before.FullRead
-		options.Checkpoint = at.checkpoints(ctx, before.FullRead, point)
+	older := before.Newest != nil && string(point.ID) < before.Newest.ID
+	if resumable && own && !older {
+		options.Resume = cmp.Or(before.FullRead, record.Cursor{Began: began, Point: point.ID.Time()})
+		options.Checkpoint = at.checkpoints(ctx, before, options.Resume)
+		began = options.Resume.Began // the result is as old as its oldest part
 	}
 	report, found, err := Report(ctx, point, options)
 	if err != nil {
 		return nil, err
 	}
 	report.At = began.UTC()
-	older := before.Newest != nil && report.Point < before.Newest.ID
 	if !own || older && report.Faults == 0 {
 		return report, nil
 	}
@@ -67,8 +68,7 @@ func (s *Service) verify(ctx context.Context, x client.OffsiteVerifyRequest, met
 		r.Verified.Damaged = first(report.Damaged, maxRecorded)
 		r.Verified.Affected = nil // more people may read the status than the names of objects
 		if report.Read == report.Objects && !older {
-			r.Damage.Unmarked = false
-			r.FullRead = record.Cursor{}
+			r.ReadAll(before)
 		}
 		if report.Faults > 0 {
 			r.ReportDamage(found.Unmarked)
@@ -78,18 +78,16 @@ func (s *Service) verify(ctx context.Context, x client.OffsiteVerifyRequest, met
 	return report, err
 }
 
-// checkpoints returns the function that advances the record's cursor, until somebody else changes that.
-func (at site) checkpoints(ctx context.Context, cursor record.Cursor, point *archive.Point) func(int) {
-	began := cmp.Or(cursor.Point, point.ID.Time())
-	saved := cursor.Directories > 0
+// checkpoints returns the function that advances the record's cursor, until more damage is suspected.
+func (at site) checkpoints(ctx context.Context, before *record.Record, cursor record.Cursor) func(int) {
 	return func(directories int) {
-		_, err := at.update(ctx, func(r *record.Record) error {
-			if !saved || r.FullRead.Point.Equal(began) {
-				r.FullRead = record.Cursor{Point: began, Directories: directories}
+		cursor.Directories = directories
+		_, _ = at.update(ctx, func(r *record.Record) error { // else a later read repeats more
+			if r.Suspicions == before.Suspicions {
+				r.FullRead = cursor
 			}
 			return nil
 		})
-		saved = saved || err == nil // else a later read repeats more
 	}
 }
 

@@ -3,11 +3,13 @@ package offsite
 import (
 	"os"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/fileapi/backup"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/server/gateway"
 )
@@ -38,13 +40,17 @@ func TestTheRestOfADamagedFileIsRestored(t *testing.T) {
 	to := inDir(t)
 	c := newCluster(t, oneNode, to).start()
 	must(c.admin.CreateFilesystem(t.Context(), client.CreateFilesystemRequest{Name: "home"}))(t)
-	image := content(0, 8*mib+300*kib)
-	require.NoError(t, c.mount("home").write(machine.Root, "image", image))
+	image := content(0, 2*mib)
+	home := c.mount("home")
+	require.NoError(t, home.write(machine.Root, "image", image))
+	file := must(home.Open(t.Context(), &machine.Caller{}, must(backup.Stat(t.Context(), home.FS, "image"))(t).Ino, syscall.O_WRONLY))(t)
+	must(file.Write(t.Context(), content(1, 320*kib), 128*kib))(t)
+	require.NoError(t, file.Close())
 	p := c.point()
-	require.NoError(t, os.Remove(blobOfSize(t, to, 300*kib)))
+	require.NoError(t, os.Remove(blobOfSize(t, to, 320*kib)))
 	lost := must(c.restoreOne(p, "filesystem", "home", "", "copy"))(t).Damaged
 	require.Len(t, lost, 1)
-	clear(image[8*mib:])
+	clear(image[128*kib:][:320*kib])
 	files := c.files("copy")
 	require.Len(t, files, 1)
 	for name, description := range files {
@@ -74,10 +80,10 @@ func TestACopyOfASnapshotHasItsTags(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
 	c := newCluster(t, oneNode, inDir(t)).start()
-	must(c.admin.CreateVolume(ctx, client.CreateVolumeRequest{Name: "db", SizeGiB: 1, Tags: map[string]string{"team": "hr", "level": "open"}}))(t)
-	snapshot := must(c.admin.CreateSnapshot(ctx, "db", client.CreateSnapshotRequest{Name: "mon", Tags: map[string]string{"level": "secret"}}))(t)
+	must(c.admin.CreateVolume(ctx, client.CreateVolumeRequest{Name: "db", SizeGiB: 1, Tags: map[string]string{"team": "hr"}}))(t)
+	snapshot := must(c.admin.CreateSnapshot(ctx, "db", client.CreateSnapshotRequest{Name: "mon", Tags: map[string]string{"team": "former", "level": "secret"}}))(t)
 	p := c.point()
-	must(c.restoreOne(p, "volume", "db", "mon", "by-name"))(t)
+	require.Contains(t, must(c.restoreOne(p, "volume", "db", "mon", "by-name"))(t).Notes[0], `"former"`)
 	must(c.restoreOne(p, "volume", snapshot.ID, "", "by-id"))(t)
 	for _, name := range []string{"by-name", "by-id"} {
 		require.Equal(t, map[string]string{"team": "hr", "level": "secret"}, must(c.admin.GetVolume(ctx, name))(t).Tags)

@@ -7,6 +7,8 @@ import (
 	"sync"
 
 	"golang.org/x/sync/singleflight"
+
+	"github.com/cairn-storage/cairn/node/offsite/archive"
 )
 
 // cache keeps the values that were used last, up to a size. It may be used concurrently.
@@ -20,10 +22,14 @@ type cache[V any] struct {
 }
 
 type cached[V any] struct {
-	key   string
-	value V
-	size  int
+	key    string
+	value  V
+	size   int
+	damage error // in place of the value
 }
+
+// damageSize is what a damaged object counts for. It is remembered, because readers ask for it piece by piece.
+const damageSize = 1 << 10
 
 func newCache[V any](size int) *cache[V] {
 	return &cache[V]{room: size, entries: map[string]*list.Element{}}
@@ -33,12 +39,14 @@ func newCache[V any](size int) *cache[V] {
 func (c *cache[V]) get(ctx context.Context, key string, load func() (V, int, error)) (V, error) {
 	for {
 		value, err, _ := c.flights.Do(key, func() (any, error) {
-			if value, ok := c.use(key); ok {
-				return value, nil
+			if x, ok := c.use(key); ok {
+				return x.value, x.damage
 			}
 			value, size, err := load()
 			if err == nil {
-				c.add(cached[V]{key, value, size})
+				c.add(cached[V]{key, value, size, nil})
+			} else if archive.DamageOf(err) != nil {
+				c.add(cached[V]{key, value, damageSize, err})
 			}
 			return value, err
 		})
@@ -48,15 +56,15 @@ func (c *cache[V]) get(ctx context.Context, key string, load func() (V, int, err
 	}
 }
 
-func (c *cache[V]) use(key string) (value V, ok bool) {
+func (c *cache[V]) use(key string) (x cached[V], ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	e, ok := c.entries[key]
 	if !ok {
-		return value, false
+		return x, false
 	}
 	c.order.MoveToFront(e)
-	return e.Value.(cached[V]).value, true
+	return e.Value.(cached[V]), true
 }
 
 func (c *cache[V]) add(x cached[V]) {

@@ -36,6 +36,8 @@ type Record struct {
 	Garbage  bool   `json:"garbage,omitempty"`
 	Damage   Damage `json:"damage,omitzero"`
 	FullRead Cursor `json:"full_read,omitzero"`
+	// Suspicions counts the reports of damage without marks. A full read settles only those before its start.
+	Suspicions int `json:"suspicions,omitempty"`
 	// InUse has the points that are being read, with the time until which they do not expire.
 	InUse map[string]time.Time `json:"in_use,omitempty"`
 	// Unaccepted has the namespaces of [client.OffsiteStatus.Dropped], with their descriptions.
@@ -55,12 +57,22 @@ func (r *Record) ReportDamage(unmarked bool) {
 	r.Damage.Reports++
 	if unmarked {
 		r.Damage.Unmarked = true
+		r.Suspicions++
 		r.FullRead = Cursor{} // it may be among the objects that were read
+	}
+}
+
+// ReadAll notes that a full read has ended, which began when the record was before.
+func (r *Record) ReadAll(before *Record) {
+	r.FullRead = Cursor{}
+	if r.Suspicions == before.Suspicions {
+		r.Damage.Unmarked = false
 	}
 }
 
 // Cursor is how far the cluster's own read of all objects has come. It is zero if none is unfinished.
 type Cursor struct {
+	Began       time.Time `json:"began"`
 	Point       time.Time `json:"point"`       // of the point with which it began; later blobs are unread
 	Directories int       `json:"directories"` // of blobs
 }

@@ -9,6 +9,7 @@ import (
 	"hash/crc32"
 	"net/http"
 	"sync"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
@@ -28,7 +29,15 @@ const (
 	onlyMD5
 )
 
-// knownSums has the checksums for each [Location]. It outlives the runs, which open their target anew.
+// choice is what a response has shown. It expires, because a passing error can look like a rejection.
+type choice struct {
+	sums  checksums
+	until time.Time
+}
+
+const choiceLife = 6 * time.Hour
+
+// knownSums has the choice for each [Location]. It outlives the runs, which open their target anew.
 var knownSums sync.Map
 
 // unsignedBody saves a pass over the body.
@@ -36,20 +45,22 @@ var unsignedBody = s3.WithAPIOptions(v4.SwapComputePayloadSHA256ForUnsignedPaylo
 
 func (b *bucket) Put(ctx context.Context, name string, body []byte) error {
 	key := b.prefix + name
-	known, _ := knownSums.Load(b.at)
-	sums, _ := known.(checksums)
+	sums := bothSums
+	if known, ok := knownSums.Load(b.at); ok && time.Now().Before(known.(choice).until) {
+		sums = known.(choice).sums
+	}
 	confirmed, err := b.put(ctx, key, body, sums)
 	unchecked := err == nil && sums == onlyCRC && !confirmed
-	if unchecked || sums != onlyMD5 && mayRejectCRC(err) {
+	if unchecked || mayReject(sums, err) {
 		confirmed, err = b.put(ctx, key, body, onlyMD5)
 	}
 	switch {
 	case err != nil:
 		return b.objects.Failed("write", key, err)
 	case confirmed:
-		knownSums.Store(b.at, onlyCRC)
-	default:
-		knownSums.Store(b.at, onlyMD5)
+		knownSums.Store(b.at, choice{onlyCRC, time.Now().Add(choiceLife)})
+	case sums != onlyMD5:
+		knownSums.Store(b.at, choice{onlyMD5, time.Now().Add(choiceLife)})
 	}
 	return nil
 }
@@ -72,12 +83,12 @@ func (b *bucket) put(ctx context.Context, key string, body []byte, sums checksum
 	return aws.ToString(response.ChecksumCRC32C) == *request.ChecksumCRC32C, nil
 }
 
-// mayRejectCRC reports whether a store may have refused a request for its checksums. Stores differ in their codes.
-func mayRejectCRC(err error) bool {
+// mayReject reports whether a store may have refused a request for its checksums. Stores differ in their codes.
+func mayReject(sums checksums, err error) bool {
 	response, ok := errors.AsType[*awshttp.ResponseError](err)
-	if !ok {
+	if !ok || sums == onlyMD5 {
 		return false
 	}
 	status := response.HTTPStatusCode()
-	return status/100 == 4 || status == http.StatusNotImplemented
+	return sums == bothSums && status >= 400 || status == http.StatusBadRequest || status == http.StatusNotImplemented
 }

@@ -7,6 +7,7 @@ import (
 	"context"
 	"math/rand/v2"
 	"path"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -14,6 +15,7 @@ import (
 
 	"github.com/cairn-storage/cairn/node/offsite/archive"
 	"github.com/cairn-storage/cairn/node/offsite/record"
+	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -110,10 +112,14 @@ func (c *checker) checkLists(ctx context.Context, inventory *archive.Inventory) 
 	if c.Depth >= Sample && c.Faults == 0 && len(c.point.Gaps) == 0 {
 		c.listed = newBlobFilter(inventory.Listed)
 	}
+	if c.Faults > 0 || slices.ContainsFunc(c.point.Groups, func(g *pb.OffsiteGroup) bool { return len(g.Gaps) > 0 }) {
+		c.Checkpoint = nil // a later point lists old blobs that this check does not see
+	}
 	parts := inventory.Parts()
 	for _, part := range parts {
 		needed, err := inventory.Needed(ctx, part, func(err error) error {
 			c.listed = nil
+			c.Checkpoint = nil
 			return c.note(ctx, err)
 		})
 		if err != nil {

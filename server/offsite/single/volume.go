@@ -3,6 +3,7 @@ package single
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -77,25 +78,28 @@ func (r *restorer) copyVolume(ctx context.Context, from *control.Service, v *con
 	v.Tags = slices.DeleteFunc(v.Tags, func(t machine.Tag) bool { return owner.CanonicalID != v.User || !keepsTag(t.Key) })
 	if len(v.Tags) > machine.MaxTags {
 		v.Tags = v.Tags[:machine.MaxTags]
-		r.result.Notes = append(r.result.Notes, "the copy has the snapshot's tags, but no room for all of the volume's")
+		r.result.Notes = append(r.result.Notes, "the copy has the volume's tags, but no room for all of the snapshot's")
 	}
 	r.meter.Begin("copying chunks", 0)
 	x := control.Restore{From: from, To: r.Volumes, Volume: v, Snapshot: snapshot, Name: r.NewName, Owner: owner.CanonicalID, Copied: r.copied, Damaged: r.damaged}
 	return x.Run(ctx)
 }
 
-// withTagsOf returns a snapshot's latest tags, and then those of the others that have other keys.
-func (r *restorer) withTagsOf(ctx context.Context, x *control.Snapshot, others []machine.Tag) ([]machine.Tag, error) {
+// withTagsOf adds a snapshot's latest tags to those of its volume.
+func (r *restorer) withTagsOf(ctx context.Context, x *control.Snapshot, tags []machine.Tag) ([]machine.Tag, error) {
 	live, err := r.Volumes.Snapshot(ctx, control.Operator, x.ID)
 	if err == nil {
 		x = live
 	} else if !store.Is(err, store.KindNotFound) {
 		return nil, err
 	}
-	tags := slices.DeleteFunc(slices.Clone(x.Tags), func(t machine.Tag) bool { return t.Key == catalog.NameTag })
-	for _, other := range others {
-		if !slices.ContainsFunc(tags, func(t machine.Tag) bool { return t.Key == other.Key }) {
-			tags = append(tags, other)
+	for _, tag := range x.Tags {
+		switch i := slices.IndexFunc(tags, func(t machine.Tag) bool { return t.Key == tag.Key }); {
+		case tag.Key == catalog.NameTag:
+		case i < 0:
+			tags = append(tags, tag)
+		case tags[i] != tag && keepsTag(tag.Key):
+			r.result.Notes = append(r.result.Notes, fmt.Sprintf("tag %q has the volume's value %q, not the snapshot's %q", tag.Key, tags[i].Value, tag.Value))
 		}
 	}
 	return tags, nil
