@@ -32,7 +32,7 @@ func (v *visit) showRaftGroups() (any, error) {
 		return n
 	}
 	slices.SortStableFunc(groups, func(a, b client.RaftGroup) int { return trouble(b) - trouble(a) })
-	table := ui.NewTable("The cluster has not formed yet.", "Group", "Replicas", "Fault tolerance")
+	table := ui.NewTable("The cluster has not formed yet.", "Group", "Replicas", "Fault tolerance of reads")
 	for _, g := range groups[:min(len(groups), pageRows)] {
 		var replicas []any
 		for _, r := range g.Replicas {

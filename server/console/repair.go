@@ -49,7 +49,13 @@ func (v *visit) showScrubs() (any, error) {
 	shown, next := paginate(v, all)
 	for _, s := range shown {
 		name := fmt.Sprint("Disk ", s.Disk)
-		table.Add([]any{name, ui.Muted("Node " + s.Node)}, []any{badge(string(s.State)), ui.Muted(s.Blocker)},
+		disk := []any{name, ui.Muted("Node " + s.Node)}
+		state := []any{badge(string(s.State)), ui.Muted(s.Blocker)}
+		if s.State == client.ScrubUnknown {
+			table.Add(disk, state, "Unknown", "Unknown", "Unknown")
+			continue
+		}
+		table.Add(disk, state,
 			when(s.State != client.ScrubIdle, []any{ui.Bytes(s.DoneBytes) + " of " + ui.Bytes(s.TotalBytes), ui.Progress(name, float64(s.DoneBytes), float64(s.TotalBytes))}),
 			cmp.Or(when[any](s.Completed != nil, s.Completed), "None yet"),
 			[]any{ui.Count(s.BadShards), when(s.LostShards > 0, ui.Badge(ui.Bad, ui.Count(s.LostShards)+" lost")), ui.Muted(s.Reason)})

@@ -73,7 +73,7 @@ func (v *visit) presentState(s *client.Status) any {
 		if d, err := v.Admin.Durability(v.ctx, client.DurabilityOptions{}); err == nil && d.Nines > 0 {
 			nines = fmt.Sprintf("%.1f nines a year when healthy, as modelled", d.Nines)
 		}
-		return []any{ui.Facts("Repair", repairProgress(s), "Metadata", ui.Prose(s.Metadata.Margin), "Durability", nines), policies}, nil
+		return []any{ui.Facts("Repair", repairProgress(s), "Reading metadata", ui.Prose(s.Metadata.Margin), "Durability", nines), policies}, nil
 	}})
 }
 

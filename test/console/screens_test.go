@@ -238,6 +238,7 @@ func TestKillAZoneAndWatchItHeal(t *testing.T) {
 	b.await(`document.querySelector("#verdict").innerText.includes("Zone b is down.")`)
 	b.await(`document.querySelector(".zone.bad")?.innerText.includes("no report")`)
 	require.NotContains(t, b.text(), "Survives the loss", "only the headline says what a failure would do")
+	require.Contains(t, c.root.see(t, "/operations/repair").text(), "Unknown Unknown Unknown", "a disk that is down has no figures")
 	b.visit("degraded", "/", narrow, wide)
 	b.visit("degraded-buckets", "/buckets", narrow, wide)
 	if *screenshots != "" {
