@@ -346,7 +346,7 @@ func (b *behind) fail(batch []*promise, err error) {
 // end takes promises from the head of the queue, and wakes those who wait for them.
 func (b *behind) end(batch []*promise, versions []uint64, err error) {
 	for _, p := range batch {
-		b.fs.session.clock.await(p.At)
+		b.fs.session.awaitQueued(p.At)
 	}
 	b.mu.Lock()
 	b.ending += uint64(len(batch))

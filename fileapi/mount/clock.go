@@ -1,8 +1,12 @@
 package mount
 
 import (
+	"math/rand/v2"
 	"sync"
 	"time"
+
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 const (
@@ -12,6 +16,8 @@ const (
 	driftDivisor = 20_000
 	// maxLead is how far a timestamp may be ahead of group time, and so the longest wait for it.
 	maxLead = 100 * time.Millisecond
+	// waitsPerSample is how many queued commits wait for their timestamps before group time is sampled.
+	waitsPerSample = 6
 )
 
 // clock gives the timestamps of changes that are committed later, such as buffered writes. They must
@@ -20,7 +26,8 @@ const (
 // Each reply that carries group time bounds the offset to the host's clock from both sides. A
 // timestamp uses the upper bound, so it is not before anything that has already happened. A change
 // is acknowledged only when the lower bound has reached its timestamp, so it is not after anything
-// that happens next. The bounds are about one commit apart, which the commit itself uses up.
+// that happens next. After many replies the bounds are about one commit apart, which the commit itself
+// uses up. After few they are a tick or two wider.
 type clock struct {
 	mu        sync.Mutex
 	low, high time.Duration // bounds of group time minus the host's time
@@ -57,10 +64,12 @@ func (c *clock) now() int64 {
 
 // await returns when group time has surely reached a timestamp. One that is too far ahead stems from
 // a clock that has been set back since, and is not waited for.
-func (c *clock) await(stamp int64) {
+func (c *clock) await(stamp int64) (waited bool) {
 	if lead := time.Duration(stamp - time.Now().Add(c.offset()).UnixNano()); lead > 0 && lead <= maxLead {
 		time.Sleep(lead)
+		return true
 	}
+	return false
 }
 
 // offset returns the lower bound.
@@ -75,4 +84,27 @@ func (c *clock) assume(offset time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.low, c.high = offset, offset
+}
+
+// awaitQueued waits for the timestamp of a queued commit. The replies to those carry no group time,
+// so repeated waits start a sample, one at a time.
+func (s *session) awaitQueued(stamp int64) {
+	if s.clock.await(stamp) && s.waits.Add(1) == waitsPerSample {
+		s.fs.tasks.Go(s.sampleClock)
+	}
+}
+
+// sampleClock narrows the clock's bounds with a plain renewal.
+func (s *session) sampleClock() {
+	defer s.waits.Store(0)
+	// Waits end at the same point of each tick, but the two bounds need samples from its two ends.
+	if retry.Sleep(s.fs.ctx, rand.N(2*groupTick)) != nil {
+		return
+	}
+	began := time.Now()
+	r, err := s.fs.rows.Renew(s.fs.ctx, &machine.Renew{Session: s.id()})
+	if err == nil {
+		s.clock.observe(began, r.Now.Std().UnixNano())
+	}
+	s.stir() // a plain renewal ends a rest
 }

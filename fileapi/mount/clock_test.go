@@ -83,3 +83,28 @@ func TestClock(t *testing.T) {
 		require.Zero(t, time.Since(began))
 	})
 }
+
+// The replies to queued commits carry no group time, and regular renewals alone leave the bounds so
+// far apart that most operations would wait after their commit.
+func TestQueuedOperationsTakeNoLongerThanTheirCommits(t *testing.T) {
+	const files, there, back = 3000, 113 * time.Microsecond, 304 * time.Microsecond
+	bubble(t, func(t *testing.T, e *env) {
+		fs := e.mount(distant(there, back))
+		dir := e.busyDir(fs)
+		for i := range files {
+			_, f := e.createIn(fs, dir, fmt.Sprint("file", i))
+			e.done(f)
+		}
+		fs.session.clock.mu.Lock()
+		fs.session.clock.low -= groupTick / 2 // the drift between two renewals
+		fs.session.clock.high += groupTick / 2
+		fs.session.clock.mu.Unlock()
+
+		began := time.Now()
+		for i := range files {
+			_, err := fs.Remove(ctx, &machine.Remove{Dir: dir, Name: fmt.Sprint("file", i)})
+			require.NoError(t, err)
+		}
+		require.Less(t, time.Since(began)/files, (there+back)*11/10)
+	})
+}

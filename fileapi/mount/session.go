@@ -22,7 +22,8 @@ type session struct {
 	replaced  chan struct{} // tells run that it was, or that a rest is over
 	rest      resting
 	clock     clock
-	final     atomic.Bool // the mount is closing, so it is not replaced any more
+	waits     atomic.Int64 // see awaitQueued
+	final     atomic.Bool  // the mount is closing, so it is not replaced any more
 
 	mu      sync.Mutex
 	number  machine.SessionID
