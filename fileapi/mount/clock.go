@@ -1,12 +1,14 @@
 package mount
 
 import (
+	"context"
 	"math/rand/v2"
 	"sync"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"github.com/cairn-storage/cairn/fileapi/machine"
-	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 const (
@@ -17,7 +19,9 @@ const (
 	// maxLead is how far a timestamp may be ahead of group time, and so the longest wait for it.
 	maxLead = 100 * time.Millisecond
 	// waitsPerSample is how many queued commits wait for their timestamps before group time is sampled.
-	waitsPerSample = 6
+	waitsPerSample   = 6
+	samplesPerSecond = 4
+	sampleBurst      = 64
 )
 
 // clock gives the timestamps of changes that are committed later, such as buffered writes. They must
@@ -87,24 +91,37 @@ func (c *clock) assume(offset time.Duration) {
 }
 
 // awaitQueued waits for the timestamp of a queued commit. The replies to those carry no group time,
-// so repeated waits start a sample, one at a time.
+// so repeated waits ask for a sample.
 func (s *session) awaitQueued(stamp int64) {
-	if s.clock.await(stamp) && s.waits.Add(1) == waitsPerSample {
-		s.fs.tasks.Go(s.sampleClock)
+	if !s.clock.await(stamp) {
+		return
+	}
+	select {
+	case s.waited <- struct{}{}:
+	default:
 	}
 }
 
-// sampleClock narrows the clock's bounds with a plain renewal.
-func (s *session) sampleClock() {
-	defer s.waits.Store(0)
-	// Waits end at the same point of each tick, but the two bounds need samples from its two ends.
-	if retry.Sleep(s.fs.ctx, rand.N(2*groupTick)) != nil {
-		return
+// sampleClock narrows the clock's bounds with plain renewals. Their rate is limited because they do
+// not always help: in a split filesystem, the root's range may be slower than the one that commits.
+func (s *session) sampleClock(life context.Context) {
+	limit := rate.NewLimiter(samplesPerSecond, sampleBurst)
+	for waits := 1; ; waits++ {
+		select {
+		case <-s.waited:
+		case <-life.Done():
+			return
+		}
+		if waits%waitsPerSample != 0 || !limit.Allow() {
+			continue
+		}
+		// Waits end at the same point of each tick, but the two bounds need samples from its two ends.
+		time.Sleep(rand.N(2 * groupTick))
+		began := time.Now()
+		r, err := s.fs.rows.Renew(s.fs.ctx, &machine.Renew{Session: s.id()})
+		if err == nil {
+			s.clock.observe(began, r.Now.Std().UnixNano())
+		}
+		s.stir() // a plain renewal ends a rest
 	}
-	began := time.Now()
-	r, err := s.fs.rows.Renew(s.fs.ctx, &machine.Renew{Session: s.id()})
-	if err == nil {
-		s.clock.observe(began, r.Now.Std().UnixNano())
-	}
-	s.stir() // a plain renewal ends a rest
 }

@@ -3,6 +3,7 @@ package mount
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -87,24 +88,32 @@ func TestClock(t *testing.T) {
 // The replies to queued commits carry no group time, and regular renewals alone leave the bounds so
 // far apart that most operations would wait after their commit.
 func TestQueuedOperationsTakeNoLongerThanTheirCommits(t *testing.T) {
-	const files, there, back = 3000, 113 * time.Microsecond, 304 * time.Microsecond
+	const files, there, back = 1500, 213 * time.Microsecond, 904 * time.Microsecond
 	bubble(t, func(t *testing.T, e *env) {
 		fs := e.mount(distant(there, back))
 		dir := e.busyDir(fs)
+		began := time.Now()
 		for i := range files {
 			_, f := e.createIn(fs, dir, fmt.Sprint("file", i))
 			e.done(f)
 		}
-		fs.session.clock.mu.Lock()
-		fs.session.clock.low -= groupTick / 2 // the drift between two renewals
-		fs.session.clock.high += groupTick / 2
-		fs.session.clock.mu.Unlock()
+		require.Less(t, time.Since(began)/files, (there+back)*12/10)
+	})
+}
 
-		began := time.Now()
-		for i := range files {
-			_, err := fs.Remove(ctx, &machine.Remove{Dir: dir, Name: fmt.Sprint("file", i)})
-			require.NoError(t, err)
+func TestSamplesThatDoNotHelpAreFew(t *testing.T) {
+	bubble(t, func(t *testing.T, e *env) {
+		var commands atomic.Int64
+		fs := e.mount(func(f *memstore.Faulty) {
+			f.BeforeDo = func(context.Context, []byte, []byte) error {
+				commands.Add(1)
+				return nil
+			}
+		})
+		const seconds = 5
+		for began := time.Now(); time.Since(began) < seconds*time.Second; {
+			fs.session.awaitQueued(fs.session.clock.now() + int64(groupTick))
 		}
-		require.Less(t, time.Since(began)/files, (there+back)*11/10)
+		require.InDelta(t, sampleBurst+seconds*samplesPerSecond, commands.Load(), 8)
 	})
 }

@@ -81,6 +81,7 @@ func (fs *FS) run() {
 	life, end := context.WithCancel(fs.ctx)
 	var loops sync.WaitGroup
 	loops.Go(func() { fs.session.run(life) })
+	loops.Go(func() { fs.session.sampleClock(life) })
 	loops.Go(func() { fs.inodes.run(life) })
 	loops.Go(func() { fs.listener.run(life) })
 	loops.Go(func() { fs.listener.hear(life) })

@@ -22,8 +22,8 @@ type session struct {
 	replaced  chan struct{} // tells run that it was, or that a rest is over
 	rest      resting
 	clock     clock
-	waits     atomic.Int64 // see awaitQueued
-	final     atomic.Bool  // the mount is closing, so it is not replaced any more
+	waited    chan struct{} // see awaitQueued
+	final     atomic.Bool   // the mount is closing, so it is not replaced any more
 
 	mu      sync.Mutex
 	number  machine.SessionID
@@ -36,6 +36,7 @@ type session struct {
 func (s *session) init(fs *FS) {
 	s.fs, s.replacing, s.renewed = fs, make(chan struct{}, 1), make(chan struct{})
 	s.replaced = make(chan struct{}, 1)
+	s.waited = make(chan struct{}, 1)
 }
 
 // begin opens a session.
