@@ -80,6 +80,11 @@ for dir in /etc /usr; do
 	mkdir -p upper$dir work$dir
 	mount -t overlay overlay -o lowerdir=$dir,upperdir=upper$dir,workdir=work$dir $dir
 done
+# A filesystem of its own, so that the status does not depend on how full the real one is.
+mkdir own
+truncate -s 64G own.img
+mkfs.ext4 -q -E lazy_journal_init own.img
+mount -o loop,noinit_itable own.img own
 for dir in /var/lib /var/log /srv /run; do
 	mkdir -p own$dir
 	mount --bind own$dir $dir
