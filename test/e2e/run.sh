@@ -25,8 +25,8 @@ unshare --net true 2>/dev/null || lanes=1
 
 # The longest tests start first, so that none of them runs alone at the end.
 longest='^Test(ChaosCommand|Kill|Files|Clients|VolumeClients|S3Scripts|AWSScripts)$'
-# These tests check rates and latencies, so each runs alone, after the others.
-alone=(TestCSITakeover TestNFSGuest TestVolumeLimits TestRollingUpgrade)
+# These tests check rates, latencies and timeouts, so each runs alone, after the others.
+alone=(TestCSITakeover TestNFSGuest TestPackageUnderSystemd TestVolumeLimits TestRollingUpgrade)
 names=$("$1" -test.list '^Test' | grep -vxF "$(printf '%s\n' "${alone[@]}")")
 status=0
 { grep -E "$longest" <<<"$names"; grep -vE "$longest" <<<"$names"; } | xargs -P $lanes -I{} bash -c 'one "$@"' bash {} "$@" || status=1
