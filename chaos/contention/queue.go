@@ -9,6 +9,9 @@ import (
 	"slices"
 	"sync/atomic"
 	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // A job is a directory with one file. It waits in new or in done, and a process claims it by renaming it
@@ -130,11 +133,30 @@ func rename(from, to string) error {
 		for errors.Is(err, syscall.EINTR) {
 			err = syscall.Rename(from, to)
 		}
+		if errors.Is(err, syscall.ESTALE) {
+			lookUpOnNFS(from)
+		}
 		if err != nil {
 			return &os.LinkError{Op: "rename", Old: from, New: to, Err: err}
 		}
 		return nil
 	})
+}
+
+// lookUpOnNFS makes Linux move a directory that it has cached under a former parent. That needs the
+// filesystem's rename lock, so rename(2) cannot do it, and fails before it sends a RENAME to the server.
+// A lookup fails likewise while another process renames. FUSE mounts must do without this help.
+func lookUpOnNFS(path string) {
+	var mount unix.Statfs_t
+	if unix.Statfs(filepath.Dir(path), &mount) != nil || mount.Type != unix.NFS_SUPER_MAGIC {
+		return
+	}
+	for range 500 {
+		if _, err := os.Lstat(path); !errors.Is(err, syscall.ESTALE) {
+			return
+		}
+		time.Sleep(10 * time.Millisecond)
+	}
 }
 
 // retryStale allows the one retry that a call may need after another host's rename.

@@ -38,6 +38,12 @@ mv new replaced
 test "$(cat - /proc/self/fd/5 replaced <&5 | xargs)" = 'v2 v3 v2 v3 v4'
 if ls -a /fuse | grep '^.nfs'; then exit 1; fi
 exec 5<&-
+# A directory that another host has moved can be moved on after a lookup.
+mkdir -p /nfs2/first/moved /nfs2/second
+mv /fuse/first/moved /fuse/second/
+test -d /nfs2/second/moved
+mv /nfs2/second/moved /nfs2/
+test -d /fuse/moved
 echo names passed
 
 # Each of these writes in the current directory, and reads back in $1, which is the same on another mount.
