@@ -12,6 +12,7 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/blockapi/nbd"
 	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 // bubble runs f where time costs nothing.
@@ -200,5 +201,21 @@ func TestReadOfAClosedVolume(t *testing.T) {
 		v.abandon()
 		e.store.SetFaults(nil)
 		require.Equal(t, machine.ReasonEpoch, store.ReasonOf(<-answer))
+	})
+}
+
+func TestWriteWaitsForTheJournal(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		const delay = 20 * time.Millisecond
+		e := newEnv(t)
+		v := e.open(e.create(1))
+		require.NoError(t, write(v, 0, fill(100, 1), true))
+		e.journals.SetFaults(func(uint32, string) memstore.JournalFault { return memstore.JournalFault{Delay: delay} })
+		began := time.Now()
+		require.NoError(t, write(v, 0, fill(100, 2), false))
+		require.GreaterOrEqual(t, time.Since(began), delay)
+		e.journals.SetFaults(nil)
+		require.NoError(t, v.Close(ctx))
+		time.Sleep(delay) // for the slowest holder
 	})
 }

@@ -102,3 +102,8 @@ func TestTwoMountsAppend(t *testing.T) {
 	}
 	require.Equal(t, [2]int{lines, lines}, next)
 }
+
+// Any timeout lasts a tick of the kernel's clock, in which only a fast host can write and take a lock.
+func TestUnleasedFileAttributesHaveNoTimeout(t *testing.T) {
+	require.Zero(t, valid(&machine.Attr{Type: machine.TypeFile}))
+}

@@ -270,6 +270,26 @@ func TestLateNoticesVouchForThePast(t *testing.T) {
 	})
 }
 
+func TestLeasesAreTrustedFromWhenNoticesWereAskedFor(t *testing.T) {
+	bubble(t, func(t *testing.T, e *env) {
+		var delay atomic.Int64
+		a, b := e.mount(), e.mount(func(f *memstore.Faulty) {
+			f.AfterAsk = func(context.Context, []byte, []byte) error {
+				time.Sleep(time.Duration(delay.Load()))
+				return nil
+			}
+		})
+		f := e.create(a, "f", 0)
+		e.known(b, f.n.no)
+		require.True(t, b.leases.trusted())
+		delay.Store(int64(b.cfg.Lease / 2))
+		time.Sleep(b.cfg.Lease * 5 / 6) // one reply has come, and the next has not
+		require.False(t, b.leases.trusted())
+		delay.Store(0)
+		e.done(f)
+	})
+}
+
 // Nodes of an older version do not wait, and are asked now and then.
 func TestOlderNodesAreAskedNowAndThen(t *testing.T) {
 	bubble(t, func(t *testing.T, e *env) {

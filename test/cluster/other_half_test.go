@@ -222,6 +222,9 @@ func testDeletionThatASurvivorSawOutlastsAnUnappliedCreation(t *testing.T) {
 	l.addGateway()
 	var revoked, kept store.Name
 	l.crashWithTail(func() {
+		// A new key is flushed at once, unless another was less than a second before.
+		l.create("a1", store.NameAccessKey, "earlier")
+		time.Sleep(400 * time.Millisecond)
 		revoked, kept = l.create("a1", store.NameAccessKey, "revoked"), l.create("a1", store.NameAccessKey, "kept")
 	})
 	require.NoError(t, l.Node("a2").Store().DeleteName(t.Context(), revoked.Kind, revoked.Name, revoked.Gen))
