@@ -13,8 +13,8 @@ import (
 // examines each resource when it is assigned, and again after each change.
 //
 // A resource is assigned to one of the processes that have a worker for the job. Around a failover,
-// during a rolling upgrade, and while its job keeps failing, it may be assigned to several. A job must
-// therefore fence its effects with conditional commands.
+// during a rolling upgrade, and while its job keeps failing, it may be assigned to several; see also
+// [JobSpec.Everywhere]. A job must therefore fence its effects with conditional commands.
 type Jobs interface {
 	// AddWorker reports assignments to w until remove returns. It does no I/O.
 	AddWorker(job JobSpec, w Worker) (remove func())
@@ -34,9 +34,17 @@ type JobSpec struct {
 	Service Kind
 	// Namespace returns the namespace to watch for a resource, or 0. If it is nil, that is [Name.NS].
 	Namespace func(Name) NS
+	// Table names a table that all resources share. Each change of it counts as one of every resource.
+	// It needs Watches, and [KindTable] as Service.
+	Table string
 	// DependsOn selects the entries of the registry whose change counts as one of every resource.
 	// It may be nil.
 	DependsOn func(kind NameKind, name string) bool
+	// Everywhere assigns each resource to all processes, so that no failover revokes it. Such a job
+	// cannot watch rows.
+	Everywhere bool
+	// Lazy lets a change wait for an hour where changes are found only by polling.
+	Lazy bool
 }
 
 // Worker receives the assignments of one job. Its methods must not block or call the store.

@@ -34,7 +34,8 @@ type Dispatcher struct {
 	mu       sync.Mutex // is taken before the view's lock
 	workers  assign.Table
 	pollers  map[uint32]*poller
-	followed map[uint32]bool // the groups with ranges of the assigned resources that were split
+	followed map[uint32]bool // the groups with ranges of the assigned resources that were split, and of tables
+	tables   []store.NS      // those that the assigned resources shared at the last rescan
 	groups   []uint32        // all metadata groups
 	cluster  *pb.ClusterRow
 	reshaped bool // ranges have changed since the last rescan
@@ -159,12 +160,12 @@ func (d *Dispatcher) update(ctx context.Context, n news) {
 	for _, group := range n.elected {
 		d.pollLocked(ctx, group, true)
 	}
-	if rescan {
+	if rescan || !slices.Equal(d.tables, d.workers.SharedTables()) {
 		d.rescanLocked(ctx)
 	}
 }
 
-func everyNamespace(store.NS) bool { return true }
+func everyNamespace(*store.JobSpec, store.NS) bool { return true }
 
 // followClusterLocked takes over the cluster's version, generation and groups, and reports whether
 // assignments must be decided again.
@@ -217,13 +218,21 @@ func (d *Dispatcher) rescanLocked(ctx context.Context) {
 	d.workers.Rescan(d.view.EachName, d.ownsLocked)
 	d.followed = map[uint32]bool{}
 	for _, ns := range d.view.Reshaped() {
-		if !d.workers.Watches(ns) {
-			continue
+		if d.workers.Watches(ns) {
+			d.followLocked(ctx, ns)
 		}
-		for _, r := range d.view.Ranges(ns) {
-			d.followed[r.Group] = true
-			d.pollLocked(ctx, r.Group, false)
-		}
+	}
+	d.tables = d.workers.SharedTables()
+	for _, ns := range d.tables {
+		d.followLocked(ctx, ns)
+	}
+}
+
+// followLocked polls the groups of all ranges of a namespace.
+func (d *Dispatcher) followLocked(ctx context.Context, ns store.NS) {
+	for _, r := range d.view.Ranges(ns) {
+		d.followed[r.Group] = true
+		d.pollLocked(ctx, r.Group, false)
 	}
 }
 
@@ -240,9 +249,15 @@ func (d *Dispatcher) collectFailingLocked() {
 }
 
 // ownsLocked implements [assign.Owns].
-func (d *Dispatcher) ownsLocked(job string, resource store.Name, ns store.NS) bool {
+func (d *Dispatcher) ownsLocked(job *store.JobSpec, resource store.Name, ns store.NS) bool {
+	if d.cluster.GetJobsHeld() {
+		return false
+	}
+	if job.Everywhere {
+		return true
+	}
 	home := d.homeLocked(resource, ns)
-	return home != nil && !d.cluster.GetJobsHeld() && (slices.Contains(home.leased, job) || home.shared[task{job, resource.ID}])
+	return home != nil && (slices.Contains(home.leased, job.Name) || home.shared[task{job.Name, resource.ID}])
 }
 
 // homeLocked returns the poller of a resource's group, or nil. Resources without a namespace are spread

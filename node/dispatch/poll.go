@@ -23,6 +23,8 @@ const (
 	pollGap = 25 * time.Millisecond
 	// oldLeaderGap is how often the resources of a group are examined whose leader reports no changes.
 	oldLeaderGap = 2 * time.Second
+	// lazyGap replaces it for a job with [store.JobSpec.Lazy].
+	lazyGap = time.Hour
 
 	// kinds is the number of kinds of namespaces.
 	kinds = int(store.KindTable) + 1
@@ -35,6 +37,16 @@ type poller struct {
 	failing   []*pb.DispatchTask
 	interrupt context.CancelFunc // ends the current call
 	outdated  bool               // the current call must be repeated, whatever its result
+	lazyDue   time.Time          // when an old leader's reply wakes the lazy jobs again
+}
+
+// wakesLazy reports whether the changes that a reply has missed are passed on to the lazy jobs.
+func (p *poller) wakesLazy(reply *pb.DispatchPollReply) bool {
+	if reply.Token == 0 && time.Now().Before(p.lazyDue) {
+		return false
+	}
+	p.lazyDue = time.Now().Add(lazyGap)
+	return true
 }
 
 // pollLocked starts to poll a group. With restart, a call that is in progress is repeated.
@@ -120,7 +132,11 @@ func (d *Dispatcher) take(group uint32, p *poller, reply *pb.DispatchPollReply) 
 	// Every probe has missed changes, but none that matter unless the node has resources in the group.
 	involved := len(reply.GetLeased()) > 0 || len(reply.GetShared()) > 0 || d.followed[group]
 	if reply.GetMissed() && involved {
-		d.workers.ChangesMissed(func(ns store.NS) bool {
+		lazyToo := p.wakesLazy(reply)
+		d.workers.ChangesMissed(func(job *store.JobSpec, ns store.NS) bool {
+			if job.Lazy && !lazyToo {
+				return false
+			}
 			return slices.ContainsFunc(d.view.Ranges(ns), func(r *pb.RangeRow) bool { return r.Group == group })
 		})
 	}

@@ -11,7 +11,7 @@ import (
 
 // Owns reports whether this process does a job for a resource. ns is the namespace that the job
 // watches, or 0.
-type Owns func(job string, resource store.Name, ns store.NS) bool
+type Owns func(job *store.JobSpec, resource store.Name, ns store.NS) bool
 
 // Table has the workers of a process. The zero value is empty. It is not safe for concurrent use.
 type Table struct {
@@ -23,6 +23,7 @@ type worker struct {
 	job    store.JobSpec
 	byName map[string]assignment
 	byNS   map[store.NS][]uint64 // the IDs of the resources that watch a namespace
+	table  store.NS              // of [store.JobSpec.Table], if it exists
 }
 
 type assignment struct {
@@ -48,10 +49,15 @@ func (t *Table) Remove(w store.Worker) {
 	t.workers = slices.Delete(t.workers, i, i+1)
 }
 
-// Jobs returns the job of each worker.
+// Jobs returns the job of each worker. One without resources does not watch its table, because
+// the writes of all tables would be reported.
 func (t *Table) Jobs() (jobs []store.JobSpec) {
 	for _, w := range t.workers {
-		jobs = append(jobs, w.job)
+		job := w.job
+		if job.Table != "" && len(w.byName) == 0 {
+			job.Watches = 0
+		}
+		jobs = append(jobs, job)
 	}
 	return jobs
 }
@@ -59,6 +65,9 @@ func (t *Table) Jobs() (jobs []store.JobSpec) {
 // Rescan decides all assignments again. each visits the registry's entries of a kind.
 func (t *Table) Rescan(each func(store.NameKind, func(store.Name)), owns Owns) {
 	for _, w := range t.workers {
+		if w.job.Table != "" {
+			w.findTable(each)
+		}
 		if w.job.Of == 0 {
 			w.set(store.Name{}, owns)
 			continue
@@ -83,9 +92,10 @@ func (t *Table) RevokeAll() {
 func (t *Table) EntryChanged(kind store.NameKind, name string, n store.Name, owns Owns) {
 	for _, w := range t.workers {
 		if w.job.DependsOn != nil && w.job.DependsOn(kind, name) {
-			for _, a := range w.byName {
-				w.Changed(a.id)
-			}
+			w.changedAll()
+		}
+		if kind == store.NameTable && name == w.job.Table {
+			w.setTable(n.NS())
 		}
 		switch {
 		case w.job.Of != kind:
@@ -107,12 +117,15 @@ func (t *Table) RowsChanged(ns store.NS, cols store.Cols) {
 }
 
 // ChangesMissed reports a change of every watched namespace that is affected.
-func (t *Table) ChangesMissed(affected func(store.NS) bool) {
+func (t *Table) ChangesMissed(affected func(*store.JobSpec, store.NS) bool) {
 	for _, w := range t.workers {
 		for ns := range w.byNS {
-			if affected(ns) {
+			if affected(&w.job, ns) {
 				w.changed(ns)
 			}
+		}
+		if w.table != 0 && affected(&w.job, w.table) {
+			w.changedAll()
 		}
 	}
 }
@@ -120,6 +133,16 @@ func (t *Table) ChangesMissed(affected func(store.NS) bool) {
 // Watches reports whether any worker needs the changes of a namespace.
 func (t *Table) Watches(ns store.NS) bool {
 	return slices.ContainsFunc(t.workers, func(w *worker) bool { return len(w.byNS[ns]) > 0 })
+}
+
+// SharedTables returns the namespace of each [store.JobSpec.Table] whose worker has resources.
+func (t *Table) SharedTables() (tables []store.NS) {
+	for _, w := range t.workers {
+		if w.table != 0 && len(w.byName) > 0 {
+			tables = append(tables, w.table)
+		}
+	}
+	return tables
 }
 
 // List returns the status of all workers.
@@ -147,11 +170,38 @@ func (w *worker) changed(ns store.NS) {
 	for _, id := range w.byNS[ns] {
 		w.Changed(id)
 	}
+	if w.table != 0 && ns == w.table {
+		w.changedAll()
+	}
+}
+
+func (w *worker) changedAll() {
+	for _, a := range w.byName {
+		w.Changed(a.id)
+	}
+}
+
+func (w *worker) findTable(each func(store.NameKind, func(store.Name))) {
+	var found store.NS
+	each(store.NameTable, func(n store.Name) {
+		if n.Name == w.job.Table {
+			found = n.NS()
+		}
+	})
+	w.setTable(found)
+}
+
+// setTable counts a new table as changed, because its first writes may be reported before its entry.
+func (w *worker) setTable(ns store.NS) {
+	if ns != w.table {
+		w.table = ns
+		w.changedAll()
+	}
 }
 
 func (w *worker) set(n store.Name, owns Owns) {
 	next := assignment{id: n.ID, gen: n.Gen, ns: w.job.Namespace(n)}
-	if !owns(w.job.Name, n, next.ns) {
+	if !owns(&w.job, n, next.ns) {
 		w.revoke(n.Name)
 		return
 	}

@@ -8,7 +8,7 @@ import (
 
 // ownsAll is the [assign.Owns] of a store that has one process. Every worker gets every resource, so
 // a test with several workers meets the overlap that the engine has only around a failover.
-func ownsAll(string, store.Name, store.NS) bool { return true }
+func ownsAll(*store.JobSpec, store.Name, store.NS) bool { return true }
 
 // AddWorker implements [store.Jobs].
 func (s *Store) AddWorker(job store.JobSpec, w store.Worker) (remove func()) {

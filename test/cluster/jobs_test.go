@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/account/table"
 	scheduler "github.com/cairn-storage/cairn/internal/schedule"
 	"github.com/cairn-storage/cairn/node/testcluster"
 	"github.com/cairn-storage/cairn/store"
@@ -114,5 +115,61 @@ func TestAFailingJobFindsTheNodeThatCanRunIt(t *testing.T) {
 		require.NoError(t, err)
 		require.Zero(t, list.Counts[store.JobFailing])
 		require.Len(t, list.Jobs, len(done), "the substitutes have given the jobs back")
+	})
+}
+
+func TestJobsWithASharedTableOrOnEveryNode(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		ctx := t.Context()
+		c := testcluster.Start(t, testcluster.Options{Zones: 3, Nodes: 1, Machines: func() []store.Machine { return []store.Machine{table.Machine{}} }})
+		sharing := map[string]*storetest.Worker{}
+		everywhere := map[string]*storetest.Worker{}
+		for _, name := range c.Names() {
+			sharing[name] = &storetest.Worker{}
+			everywhere[name] = &storetest.Worker{}
+			st := c.Node(name).Store()
+			st.AddWorker(store.JobSpec{Name: "sharing", Of: store.NameTrails, Table: "t", Service: store.KindTable, Watches: store.AllCols}, sharing[name])
+			st.AddWorker(store.JobSpec{Name: "everywhere", Of: store.NameTrails, Everywhere: true}, everywhere[name])
+		}
+		time.Sleep(2 * time.Minute) // leaders spread over the nodes
+		st := c.Node("a1").Store()
+		var resources []store.Name
+		for _, name := range []string{"a", "b", "c", "d", "e", "f"} {
+			n, err := st.CreateName(ctx, store.Name{Kind: store.NameTrails, Name: name})
+			require.NoError(t, err)
+			resources = append(resources, n)
+		}
+		// woken counts the resources whose owners hear of a write to a table.
+		woken := func(name string) (count int) {
+			wakeups := func() []int {
+				time.Sleep(30 * time.Second)
+				sums := make([]int, len(resources))
+				for i, n := range resources {
+					for _, w := range sharing {
+						sums[i] += w.Wakeups(n)
+					}
+				}
+				return sums
+			}
+			before := wakeups()
+			require.NoError(t, table.Open(st, name).Write(ctx, "p", table.Batch{Put: []table.Row{{Key: []byte("k"), Value: []byte("v")}}}))
+			for i, after := range wakeups() {
+				count += min(after-before[i], 1)
+			}
+			return count
+		}
+		require.Equal(t, len(resources), woken("t"), "the write that creates the table")
+		require.Equal(t, len(resources), woken("t"))
+		require.Zero(t, woken("other"))
+		for _, name := range []string{"b1", "c1"} {
+			c.Kill(name)
+			require.Equal(t, len(resources), woken("t"), "without %s", name)
+			c.Restart(name)
+			c.WaitReady()
+		}
+		for _, n := range resources {
+			require.True(t, everywhere["a1"].Has(n))
+			require.Equal(t, 1, everywhere["a1"].Wakeups(n), "no failover assigns it again")
+		}
 	})
 }
