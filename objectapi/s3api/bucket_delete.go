@@ -3,6 +3,7 @@ package s3api
 import (
 	"context"
 	"errors"
+	"math/rand/v2"
 	"net/http"
 	"time"
 
@@ -17,6 +18,8 @@ const (
 	deleteTimeout = 5 * time.Minute
 	// resumeAfter is when a deletion is older than any that still runs.
 	resumeAfter = deleteTimeout + time.Minute
+	// resumeSpread keeps the gateways from taking over all at once.
+	resumeSpread = 30 * time.Second
 )
 
 // deleteBucket answers DeleteBucket.
@@ -73,9 +76,10 @@ func bucketGone(err error) error {
 }
 
 // deletionJob finishes, or takes back, the deletions that processes left when they died.
+// No row says when a deletion began, so every gateway times it: a new owner would start the wait again.
 func (g *Gateway) deletionJob() schedule.Job {
 	return schedule.Job{
-		JobSpec: store.JobSpec{Name: "bucket-deletion", Of: store.NameBucket},
+		JobSpec: store.JobSpec{Name: "bucket-deletion", Of: store.NameBucket, Everywhere: true},
 		Wants:   func(n store.Name) bool { return n.State == store.NameDeleting },
 		AtOnce:  1,
 		Run:     g.resumeDelete,
@@ -85,14 +89,17 @@ func (g *Gateway) deletionJob() schedule.Job {
 // resumeDelete takes over a deletion whose entry has not changed for resumeAfter.
 func (g *Gateway) resumeDelete(ctx context.Context, run *schedule.Run) (schedule.Next, error) {
 	if run.Memo == nil {
-		run.Memo = time.Now().Add(resumeAfter)
+		run.Memo = time.Now().Add(resumeAfter + rand.N(resumeSpread))
 	}
 	if wait := time.Until(run.Memo.(time.Time)); wait > 0 {
 		return schedule.Leased(wait), nil
 	}
 	err := g.removeBucket(ctx, run.Resource)
-	if err != nil && toS3(err).Code == s3err.BucketNotEmpty {
-		err = nil
+	if err != nil {
+		switch toS3(err).Code {
+		case s3err.BucketNotEmpty, s3err.OperationAborted, s3err.NoSuchBucket: // taken back, or over by another gateway
+			err = nil
+		}
 	}
 	return schedule.Idle, err
 }

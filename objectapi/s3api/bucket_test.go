@@ -77,9 +77,11 @@ func TestResumeDeletes(t *testing.T) {
 		next, err := e.gateway.resumeDelete(t.Context(), run)
 		require.NoError(t, err)
 		require.NotEqual(t, schedule.Idle, next, "not taken over at first sight")
-		run.Memo = run.Memo.(time.Time).Add(-resumeAfter)
+		run.Memo = run.Memo.(time.Time).Add(-resumeAfter - resumeSpread)
 		_, err = e.gateway.resumeDelete(t.Context(), run)
 		require.NoError(t, err)
+		_, err = e.gateway.resumeDelete(t.Context(), run)
+		require.NoError(t, err, "the gateway that comes second has not failed")
 	}
 	e.put(full, "k", []byte("y"))
 	_, err = e.alice().HeadBucket(t.Context(), &s3.HeadBucketInput{Bucket: &empty})
