@@ -52,6 +52,14 @@ type env struct {
 type failing struct {
 	*memstore.Store
 	fault atomic.Pointer[func() (apply, answer bool)]
+	reads atomic.Int64 // of tables
+}
+
+func (f *failing) Ask(ctx context.Context, ns store.NS, key, query []byte) ([]byte, error) {
+	if ns.Kind() == store.KindTable {
+		f.reads.Add(1)
+	}
+	return f.Store.Ask(ctx, ns, key, query)
 }
 
 func (f *failing) Do(ctx context.Context, ns store.NS, key, cmd []byte, placed ...store.Placed) (reply []byte, err error) {
@@ -155,7 +163,8 @@ func (e *env) startTrail() {
 func (e *env) pass(d time.Duration) error {
 	e.writer.Sync(e.account())
 	e.clock.Add(int64(d))
-	return e.deliver(e.T.Context(), e.account())
+	_, err := e.deliver(e.T.Context(), e.account())
+	return err
 }
 
 // keys lists the log files or the digests in a bucket.

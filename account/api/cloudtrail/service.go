@@ -24,6 +24,8 @@ import (
 // Name is the service's in a credential's scope.
 const Name = "cloudtrail"
 
+const tableName = "audit"
+
 // Config is what a service needs.
 type Config struct {
 	Store      store.Store
@@ -79,7 +81,7 @@ func open(cfg Config) (s *Service, err error) {
 	if cfg.Now == nil {
 		cfg.Now = clustertime.Now
 	}
-	s = &Service{cfg: cfg, table: table.Open(cfg.Store, "audit"), trails: trail.NewRegistry(cfg.Store), stop: func() {}}
+	s = &Service{cfg: cfg, table: table.Open(cfg.Store, tableName), trails: trail.NewRegistry(cfg.Store), stop: func() {}}
 	s.writer = history.NewWriter(s.table, cfg.Logger)
 	s.metrics = newMetrics(s.writer)
 	s.gate, err = access.New(access.Config{Service: Name, IAM: cfg.IAM, Region: cfg.Region, Logger: cfg.Requests, Registerer: cfg.Registerer})

@@ -96,7 +96,7 @@ func TestNoCrashForksTheChainOrLosesARecord(t *testing.T) {
 		e.clock.Add(int64(2 * time.Minute))
 		var gateways sync.WaitGroup
 		for range 3 {
-			gateways.Go(func() { _ = e.deliver(t.Context(), e.account()) })
+			gateways.Go(func() { _, _ = e.deliver(t.Context(), e.account()) })
 		}
 		gateways.Wait()
 	}
@@ -191,7 +191,8 @@ func TestTrailsGoWithTheirAccount(t *testing.T) {
 	e.writer.Sync(guest)
 	require.NoError(t, e.IAM.RemoveAccount(ctx, "guest"))
 	for range 2 {
-		require.NoError(t, e.deliver(ctx, guest))
+		_, err := e.deliver(ctx, guest)
+		require.NoError(t, err)
 		require.NoError(t, e.pass(2*time.Minute))
 	}
 	require.Empty(t, e.trails.Of(guest))

@@ -13,9 +13,7 @@ import (
 )
 
 const (
-	// visitEvery is how often an account's trails are examined for records and digests that are due.
-	visitEvery = 10 * time.Second
-	// maxVisits is for how many accounts a gateway does so at a time.
+	// maxVisits is for how many accounts a gateway delivers at a time.
 	maxVisits = 8
 
 	expireEvery = time.Hour
@@ -36,7 +34,16 @@ func (s *Service) refresh(ctx context.Context) {
 }
 
 func (s *Service) deliveryJob() schedule.Job {
-	return schedule.Job{JobSpec: store.JobSpec{Name: "trail-delivery", Of: store.NameTrails}, AtOnce: maxVisits, Run: s.visit}
+	return schedule.Job{
+		JobSpec: store.JobSpec{
+			Name: "trail-delivery", Of: store.NameTrails,
+			Table: tableName, Service: store.KindTable, Watches: store.AllCols,
+			DependsOn: func(kind store.NameKind, _ string) bool { return kind == store.NameAccount }, // see deleteIfOrphan
+		},
+		Delay:  trail.CheckEvery,
+		AtOnce: maxVisits,
+		Run:    s.visit,
+	}
 }
 
 // visit delivers for one account.
@@ -45,24 +52,23 @@ func (s *Service) visit(ctx context.Context, run *schedule.Run) (schedule.Next, 
 	if s.trails.Generations()[account] < run.Resource.Gen && len(run.Resource.Attrs) > 0 {
 		return schedule.After(time.Second, "this node's copy of the trails"), nil
 	}
-	if len(s.trails.Of(account)) == 0 {
-		return schedule.Idle, nil
-	}
-	err := s.deliver(ctx, account)
-	if err == nil && s.deliverer.Load().Postponed(ctx, account) {
-		return schedule.Leased(visitEvery), nil
-	}
-	return schedule.After(visitEvery, "the next log file or digest"), err
+	return s.deliver(ctx, account)
 }
 
-// deliver does what is due for an account's trails, if this process has a way to S3.
-func (s *Service) deliver(ctx context.Context, account string) (err error) {
-	if d := s.deliverer.Load(); d != nil {
-		for _, t := range s.trails.Of(account) {
-			err = errors.Join(err, s.deleteIfOrphan(ctx, &t), d.Deliver(ctx, account, t.ID))
-		}
+// deliver does what is due for an account's trails. One that fails does not hold up the others.
+func (s *Service) deliver(ctx context.Context, account string) (_ schedule.Next, failed error) {
+	for _, t := range s.trails.Of(account) {
+		failed = errors.Join(failed, s.deleteIfOrphan(ctx, &t))
 	}
-	return err
+	d := s.deliverer.Load()
+	next, due, err := d.Next(ctx, account)
+	if due {
+		for _, t := range s.trails.Of(account) {
+			failed = errors.Join(failed, d.Deliver(ctx, account, t.ID))
+		}
+		next, _, err = d.Next(ctx, account)
+	}
+	return next, errors.Join(failed, err)
 }
 
 // deleteIfOrphan deletes the trails of an account that was removed. They would write digests to

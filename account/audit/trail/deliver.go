@@ -84,19 +84,18 @@ func (d *Deliverer) Deliver(ctx context.Context, account, id string) error {
 	return nil
 }
 
-// Postponed reports whether a trail of an account may have an object that waits for its lease to end.
-func (d *Deliverer) Postponed(ctx context.Context, account string) bool {
-	return slices.ContainsFunc(d.Registry.Of(account), func(t Trail) bool {
-		s, err := load(ctx, d.Table, &t)
-		return err != nil || s.Pending != nil
-	})
-}
-
 // step delivers one object at most, by the settings of a generation. hurry is set while log files are full.
 func (d *Deliverer) step(ctx context.Context, t *Trail, gen uint64, hurry *bool) (more bool, err error) {
 	s, err := load(ctx, d.Table, t)
-	if err != nil || gen < s.Gen {
+	if err != nil {
 		return false, err
+	}
+	if gen < s.Gen {
+		// Either this copy of the settings is old, or a restore or recovery has lost the newer ones.
+		current, err := d.Registry.names.ReadName(ctx, store.NameTrails, t.Account())
+		if err != nil || current.Gen != gen {
+			return false, err
+		}
 	}
 	s.Gen = gen
 	now := d.Now().UTC().Truncate(time.Second)
