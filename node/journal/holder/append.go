@@ -172,9 +172,11 @@ func (h *Holder) Fence(ctx context.Context, name store.Log, epoch uint64) (held 
 			return nil, err
 		}
 	}
+	h.mu.Lock() // Maintain changes segments without the log's turn
 	for _, s := range l.segments {
 		held = append(held, store.HeldSegment{Number: s.number, Start: s.start, Last: s.next - 1, Whole: !s.lost})
 	}
+	h.mu.Unlock()
 	return held, h.settle(ctx, l)
 }
 

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
 
 	"github.com/cairn-storage/cairn/internal/diskfs"
@@ -497,4 +498,21 @@ func TestNothingIsWrittenForNothing(t *testing.T) {
 	names, err := d.fs.List()
 	require.NoError(t, err)
 	require.Empty(t, names)
+}
+
+func TestFenceBesideMaintenance(t *testing.T) {
+	d := &testDisk{fs: memfs.New()}
+	h := open(t, d, 1)
+	var maintenance errgroup.Group
+	for lsn := uint64(1); lsn <= 200; lsn++ {
+		require.NoError(t, h.Append(bg, segmentOf(1, 1, 1), 1, Encode(records(1, lsn, lsn+1))))
+		maintenance.Go(func() error { return h.rest(bg, true) })
+		for range 50 {
+			held, err := h.Fence(bg, name(1), 1)
+			require.NoError(t, err)
+			require.Equal(t, []store.HeldSegment{{Number: 1, Start: 1, Last: lsn, Whole: true}}, held)
+		}
+		require.NoError(t, maintenance.Wait())
+	}
+	require.NoError(t, h.Close())
 }
