@@ -209,10 +209,8 @@ func writeClusterKey(t *testing.T, devDir, file string) {
 // data, and the release's own CLI and mounts. A release that upgrades one node at a time must also
 // read what today's version has written before the upgrade is finalized.
 func upgradeProcesses(t *testing.T, released string, rolling bool) {
-	link := filepath.Join(t.TempDir(), "cairn")
-	require.NoError(t, os.Symlink(released, link))
 	nodes, err := testproc.Start(t.Context(), testproc.Options{
-		Binary: link, Dir: t.TempDir(),
+		Binary: today, Previous: &testproc.Previous{Binary: released}, Dir: t.TempDir(),
 		Settings: []string{"one_zone: a", "restore_time: 1ms", "encryption: {default: none}"},
 	})
 	require.NoError(t, err)
@@ -242,8 +240,9 @@ func upgradeProcesses(t *testing.T, released string, rolling bool) {
 	}
 
 	install := func(binary string) {
-		require.NoError(t, os.Remove(link))
-		require.NoError(t, os.Symlink(binary, link))
+		for _, n := range nodes.Nodes() {
+			nodes.Install(n, binary == released)
+		}
 		startAll()
 	}
 	install(today)
