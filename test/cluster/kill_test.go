@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"net/http"
 	"net/http/httptest"
+	"os"
 	"sync"
 	"testing"
 	"time"
@@ -39,12 +41,20 @@ func gateway(t *testing.T, c *testcluster.Cluster, name string) *s3.Client {
 	require.NoError(t, ids.EnsureRoot(context.Background(), accessKey, secretKey))
 	g, err := s3api.New(s3api.Config{Store: n.Store(), IAM: ids, Keys: sse.New(n.Store(), n.ClusterKey())})
 	require.NoError(t, err)
-	srv := httptest.NewServer(g)
+	options := s3.Options{Region: "us-east-1", UsePathStyle: true, Credentials: credentials.NewStaticCredentialsProvider(accessKey, secretKey, "")}
+	var srv *httptest.Server
+	if os.Getenv(virtualVariable) == "" {
+		srv = httptest.NewServer(g)
+	} else { // time stands still while a goroutine reads a socket
+		t.Cleanup(g.Close)
+		pipes := newPipeListener()
+		options.HTTPClient = &http.Client{Transport: &http.Transport{DialContext: pipes.dial}}
+		srv = &httptest.Server{Listener: pipes, Config: &http.Server{Handler: g}}
+		srv.Start()
+	}
 	t.Cleanup(srv.Close)
-	return s3.New(s3.Options{
-		BaseEndpoint: aws.String(srv.URL), Region: "us-east-1", UsePathStyle: true,
-		Credentials: credentials.NewStaticCredentialsProvider(accessKey, secretKey, ""),
-	}, testsdk.Once)
+	options.BaseEndpoint = aws.String(srv.URL)
+	return s3.New(options, testsdk.Once)
 }
 
 // load writes objects of many sizes and remembers the sum of each that was

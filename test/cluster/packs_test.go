@@ -105,8 +105,10 @@ func (s smallObjects) thin(t *testing.T, cl *s3.Client, oneIn int) {
 	}
 }
 
-func TestSmallObjectsArePacked(t *testing.T) {
-	t.Parallel()
+// In real time, a slow machine would not finish one day's scans before the next day begins.
+func TestSmallObjectsArePacked(t *testing.T) { inVirtualTime(t, smallObjectsArePacked) }
+
+func smallObjectsArePacked(t *testing.T) {
 	c, cl := start(t, testcluster.Options{})
 	all := smallObjects{}
 	all.put(t, cl, 200, 1, "") // as copies

@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"context"
+	"net"
 	"os"
 	"os/exec"
 	"testing"
@@ -31,7 +33,7 @@ func inVirtualTime(t *testing.T, test func(*testing.T)) {
 // ownProcess returns a command that runs one test. Each bubble needs its own process, because
 // channels that a sync.Pool keeps must not leave the bubble that made them.
 func ownProcess(test string, flags ...string) *exec.Cmd {
-	cmd := exec.Command(os.Args[0], "-test.run=^"+test+"$", "-test.v", "-test.timeout=5m")
+	cmd := exec.Command(os.Args[0], "-test.run=^"+test+"$", "-test.v", "-test.timeout=10m")
 	cmd.Args = append(cmd.Args, flags...)
 	cmd.Env = append(os.Environ(), virtualVariable+"=1", "GOMAXPROCS=1", "GOGC=400")
 	return cmd
@@ -44,3 +46,41 @@ func enterBubble(t *testing.T, test func(*testing.T)) {
 		test(t)
 	})
 }
+
+// pipeListener accepts connections in memory.
+type pipeListener struct {
+	conns  chan net.Conn
+	closed <-chan struct{}
+	close  func()
+}
+
+func newPipeListener() *pipeListener {
+	life, cancel := context.WithCancel(context.Background())
+	return &pipeListener{conns: make(chan net.Conn), closed: life.Done(), close: cancel}
+}
+
+func (l *pipeListener) dial(context.Context, string, string) (net.Conn, error) {
+	near, far := net.Pipe()
+	select {
+	case l.conns <- far:
+		return near, nil
+	case <-l.closed:
+		return nil, net.ErrClosed
+	}
+}
+
+func (l *pipeListener) Accept() (net.Conn, error) {
+	select {
+	case conn := <-l.conns:
+		return conn, nil
+	case <-l.closed:
+		return nil, net.ErrClosed
+	}
+}
+
+func (l *pipeListener) Close() error {
+	l.close()
+	return nil
+}
+
+func (*pipeListener) Addr() net.Addr { return &net.UnixAddr{Name: "pipe"} }
