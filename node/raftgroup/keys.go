@@ -40,5 +40,9 @@ func clip(id GroupID, lower, upper []byte) (lo, hi []byte) {
 	if upper == nil {
 		return lo, appendGroup(nil, id+1)
 	}
-	return lo, rowKey(id, upper)
+	hi = rowKey(id, upper)
+	if bytes.Compare(hi, lo) < 0 { // pebble does not allow bounds that cross
+		hi = lo
+	}
+	return lo, hi
 }
