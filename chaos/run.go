@@ -93,6 +93,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 		return nil, errors.Join(err, r.removeData())
 	}
 	r.say("checking %d operations", len(r.log.Ops()))
+	r.checkLogs()
 	r.report.judge(r.log.Ops())
 	if r.report.Passed {
 		err = r.removeData()
