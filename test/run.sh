@@ -132,6 +132,24 @@ clusters=(./test/cluster ./test/compat ./test/console ./test/e2e)
 # The unit tests outlast the steps beside them, so these follow the step that ends first.
 late=(./server/... ./test/docs ./test/layers ./test/offsite)
 
+# The stages of test-all, which takes hours. STAGES selects some of them.
+stage_e2e() {
+	step e2e e2e -long -nfs-guest -rebuild 1024 -movement 2048 &
+	CGO_ENABLED=1 step build-race compile -race ./...
+	static_checks
+	wait
+}
+stage_race() {
+	step race racetest $(except ./test/e2e ./test/console ./test/kubernetes) &
+	step mutations go run ./test/sabotage
+	step fuzz test/fuzz.sh
+	wait
+}
+stage_console() { step console gotest -parallel=2 ./test/console; }
+stage_kubernetes() { step kubernetes gotest ./test/kubernetes; }
+stage_chaos() { step chaos chaos; }
+all_stages="e2e race console kubernetes chaos"
+
 go build -o "$tmp/report" ./test/report
 
 # Only work of low priority runs beside the end-to-end tests: their dozens of processes would
@@ -164,21 +182,22 @@ test)
 	wait
 	;;
 test-all)
+	stages=${STAGES:-$all_stages}
+	stages=${stages//,/ }
+	for stage in $stages; do
+		if ! declare -F "stage_$stage" >/dev/null; then
+			echo "there is no stage \"$stage\"; set STAGES to some of: $all_stages" >&2
+			exit 2
+		fi
+	done
+	[ "$stages" = "$all_stages" ] || echo "all stages except $stages: STAGES is set" >>"$skips"
 	export TEST_CAIRN_ALL=1 TEST_CAIRN_TOOLS=${TEST_CAIRN_TOOLS:-${XDG_CACHE_HOME:-$HOME/.cache}/cairn-test-tools}
 	build
 	export TEST_CAIRN_DIST=$tmp/dist
 	step build-dist go build -C deploy/dist -o "$TEST_CAIRN_DIST"
-	step e2e e2e -long -nfs-guest -rebuild 1024 -movement 2048 &
-	CGO_ENABLED=1 step build-race compile -race ./...
-	static_checks
-	wait
-	step race racetest $(except ./test/e2e ./test/console ./test/kubernetes) &
-	step mutations go run ./test/sabotage
-	step fuzz test/fuzz.sh
-	wait
-	step console gotest -parallel=2 ./test/console
-	step kubernetes gotest ./test/kubernetes
-	step chaos chaos
+	for stage in $stages; do
+		"stage_$stage"
+	done
 	;;
 *)
 	echo "usage: $0 check|test|test-all" >&2
