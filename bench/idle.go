@@ -62,7 +62,7 @@ func startWithIdle(ctx context.Context, first *system) (*system, error) {
 	if err := os.Mkdir(s.dir, 0o700); err != nil {
 		return nil, err
 	}
-	log.Print("idle-resources: creating the resources and waiting for their first checks takes half an hour")
+	log.Print("idle-resources: creating the resources and waiting for their first checks takes ten minutes")
 	for _, step := range []func(context.Context, *system) error{cairnSix.start, createIdle, awaitSettled} {
 		if err := step(ctx, s); err != nil {
 			return nil, err
@@ -71,8 +71,8 @@ func startWithIdle(ctx context.Context, first *system) (*system, error) {
 	return s, nil
 }
 
-// awaitSettled waits for the end of the work that the creation has caused. Leaders that followed its load
-// return within six minutes, and a new leader examines its resources once.
+// awaitSettled waits for the end of the work that the creation has caused. It starts over if
+// a leader changes, because a new leader examines its resources once.
 func awaitSettled(ctx context.Context, s *system) error {
 	for range 5 {
 		before, err := leaders(ctx, s)
@@ -99,13 +99,24 @@ func leaders(ctx context.Context, s *system) (names []string, _ error) {
 	return names, nil
 }
 
+// createIdle sends its requests from all zones. Otherwise leaders would follow them, and return
+// during the rounds.
 func createIdle(ctx context.Context, s *system) error {
+	var admins []*client.Client
+	for _, name := range []string{"b1", "c1"} { // buckets are created in zone a
+		admin, err := s.cluster.Node(name).AdminClient()
+		if err != nil {
+			return err
+		}
+		admins = append(admins, admin)
+	}
 	return work{Clients: 64, Ops: idleResources, Do: func(ctx context.Context, i int) error {
 		name := fmt.Sprint("idle-", i)
+		admin := admins[i%len(admins)]
 		return await(ctx, func() error { // an election may interrupt it
-			_, err := s.admin.CreateVolume(ctx, client.CreateVolumeRequest{Name: name, SizeGiB: 1, Token: name})
+			_, err := admin.CreateVolume(ctx, client.CreateVolumeRequest{Name: name, SizeGiB: 1, Token: name})
 			if err == nil || client.IsKind(err, client.KindExists) {
-				_, err = s.admin.CreateFilesystem(ctx, client.CreateFilesystemRequest{Name: name})
+				_, err = admin.CreateFilesystem(ctx, client.CreateFilesystemRequest{Name: name})
 			}
 			if err == nil || client.IsKind(err, client.KindExists) {
 				err = s.s3.CreateBucket(ctx, name)
