@@ -23,7 +23,6 @@ import (
 	"github.com/cairn-storage/cairn/node/worker"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
-	"github.com/cairn-storage/cairn/store"
 )
 
 // MirrorMovesFrom, followed by a path, is the mirror problem that a node reports until its mirror
@@ -130,17 +129,21 @@ func (s *Source) listedIn(g *raftgroup.Group) (listed bool) {
 // UsedPGs returns those of the placement groups that the disks have shards of, by one look
 // into the index for each that the map gives them.
 func UsedPGs(ctx context.Context, pgs []*placement.PG, disks map[placement.DiskID]*disk.Disk) (used []uint32) {
-	for _, pg := range pgs {
-		for id, d := range disks {
-			if !pg.Has(id) {
-				continue
-			}
-			if list, _, err := d.List(ctx, uint32(pg.ID), store.BlobID{}, 1, false); err == nil && len(list) > 0 {
-				used = append(used, uint32(pg.ID))
-				break
+	var found idSet[placement.PGID]
+	for id, d := range disks {
+		var unknown []uint32
+		for _, pg := range pgs {
+			if pg.Has(id) && !found.has(pg.ID) {
+				unknown = append(unknown, uint32(pg.ID))
 			}
 		}
+		held, _ := d.HeldGroups(ctx, unknown) // after an error, a group's other holders report it
+		for _, pg := range held {
+			found.add(placement.PGID(pg))
+		}
+		used = append(used, held...)
 	}
+	slices.Sort(used)
 	return used
 }
 
