@@ -57,12 +57,15 @@ cachedtest() {
 gotest() { cachedtest -count=1 -timeout=60m -exec="$PWD/test/isolate.sh" "$@"; }
 e2e() { test/e2e/run.sh "$tmp/e2e.test" "$@" | report "$("$tmp/e2e.test" -test.list '^Test' | wc -l)"; }
 
-# racetest avoids page faults, which the race detector's shadow memory triples. The heap stays small
-# and mapped, and the shadow of a buffer of up to 64 MiB is cleared in place instead of mapped again.
+# These settings avoid page faults, which the race detector's shadow memory triples. The heap stays
+# mapped, and the shadow of a buffer of up to 64 MiB is cleared in place instead of mapped again.
+keep_heap=madvdontneed=0
+keep_shadow=clear_shadow_mmap_threshold=$((64 << 20))
+
+# racetest also keeps the heap small.
 racetest() {
-	local memory="GOGC=200 GODEBUG=madvdontneed=0"
-	GORACE="clear_shadow_mmap_threshold=$((64 << 20)) ${GORACE:-}" CGO_ENABLED=1 \
-		gotest -race -exec="env $memory $PWD/test/isolate.sh" "$@"
+	GORACE="$keep_shadow ${GORACE:-}" CGO_ENABLED=1 \
+		gotest -race -exec="env GOGC=200 GODEBUG=$keep_heap $PWD/test/isolate.sh" "$@"
 }
 
 format() {
@@ -95,8 +98,9 @@ compile() { nice go list -export -test -deps "$@" >/dev/null; }
 # chaos injects each kind of fault once, into nodes and mounts that exit on a data race.
 # The race detector makes them several times slower; TestRollingUpgrade checks the real stall limit.
 chaos() {
-	CGO_ENABLED=1 go build -race -o "$tmp/cairn-race" ./cmd/cairn &&
-		GORACE=halt_on_error=1 "$TEST_CAIRN_BINARY" chaos "$(mktemp -d)" --binary "$tmp/cairn-race" --hold 2s --max-stall 1m
+	CGO_ENABLED=1 go build -race -o "$tmp/cairn-race" ./cmd/cairn || return
+	GODEBUG=$keep_heap GORACE="$keep_shadow halt_on_error=1" \
+		"$TEST_CAIRN_BINARY" chaos "$(mktemp -d)" --binary "$tmp/cairn-race" --hold 2s --max-stall 1m
 }
 
 # wrap_aws shortens the start of aws, which the tests run hundreds of times. pyenv's shim adds half
