@@ -70,7 +70,7 @@ func (r *run) explainWait(ctx context.Context) {
 	for retry.Sleep(ctx, explainEvery) == nil {
 		s, err := r.cluster.Nodes()[0].Status(ctx)
 		if err == nil {
-			r.say("still waiting: %s", cmp.Or(s.Dirt(), s.Unsettled()))
+			r.say("still waiting: %s", cmp.Or(s.Dirt(), s.Unsettled(), "the cluster has only just become clean"))
 		} else if ctx.Err() == nil {
 			r.say("still waiting: %v", err)
 		}
