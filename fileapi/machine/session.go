@@ -171,12 +171,12 @@ func (x *Protect) Wire(c *wire.Coder) {
 // Protected is what a Protect returns.
 type Protected struct {
 	KeptAlive
-	Recalled bool // the session has a recall to answer; see [Client.Notices]
+	Recalled []Ino // the first MaxLeases recalls that the session has to answer; see [Client.Notices]
 }
 
 func (r *Protected) Wire(c *wire.Coder) {
 	r.KeptAlive.Wire(c)
-	c.Bool(&r.Recalled)
+	wire.List(c, &r.Recalled, MaxLeases, func(n *Ino) { wire.Uvarint(c, n) })
 }
 
 // Protect extends a session's lease. It needs cluster version 4.

@@ -25,9 +25,10 @@ const (
 // the mount has none and waits for no lock, it only looks when a renewal of the session calls check.
 type listener struct {
 	fs     *FS
-	woken  chan struct{} // there are leases to be asked for
-	needed chan struct{} // there is something to be heard of
-	turn   chan struct{} // whoever gives leases back or asks for some holds it
+	woken  chan struct{}      // there are leases to be asked for
+	needed chan struct{}      // there is something to be heard of
+	turn   chan struct{}      // whoever gives leases back or asks for some holds it
+	missed chan []machine.Ino // recalls that run is to answer: see remind
 	swept  time.Time
 	idle   idleness // of hear
 	// holdUntil is when the kernel stops trusting the attributes that a crashed process gave it.
@@ -37,6 +38,7 @@ type listener struct {
 func (l *listener) init(fs *FS) {
 	l.fs, l.swept = fs, time.Now()
 	l.woken, l.needed, l.turn = make(chan struct{}, 1), make(chan struct{}, 1), make(chan struct{}, 1)
+	l.missed = make(chan []machine.Ino, 1)
 }
 
 // wake has the listener look soon: there are leases to be asked for, or locks waited for.
@@ -57,6 +59,20 @@ func (l *listener) check() {
 	case l.needed <- struct{}{}:
 	default:
 	}
+}
+
+// remind takes the recalls that a renewal reported. If polls have stopped vouching for the leases,
+// they are answered without one: a write lease does not lapse while the session is renewed.
+func (l *listener) remind(recalled []machine.Ino) {
+	l.check()
+	if l.fs.leases.trusted() {
+		return
+	}
+	select {
+	case l.missed <- recalled:
+	default: // the next renewal reports them again
+	}
+	l.wake()
 }
 
 // hear follows notices as they come. What fails is tried again; if that goes on, no lease counts
@@ -140,6 +156,13 @@ func (l *listener) wait(ctx context.Context) bool {
 func (l *listener) tend(ctx context.Context, s machine.SessionID) error {
 	if s == noSession {
 		return nil
+	}
+	select {
+	case recalled := <-l.missed:
+		if err := l.yield(ctx, s, l.fs.leases.recall(recalled)); err != nil {
+			return err
+		}
+	default:
 	}
 	if time.Since(l.swept) >= sweepEvery {
 		l.swept = time.Now()

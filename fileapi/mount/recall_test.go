@@ -88,11 +88,20 @@ func TestLeasesOnRemovedFilesAreReturned(t *testing.T) {
 	})
 }
 
-// A mount that renews its session and cannot hear recalls loses the lease, and nothing else.
+// A mount that renews its session and cannot answer recalls loses the lease, and nothing else.
 func TestOverdueRecallEndsNoSession(t *testing.T) {
 	bubble(t, func(t *testing.T, e *env) {
 		var w wire
-		a, b := e.mount(w.faults), e.mount()
+		noYields := func(f *memstore.Faulty) {
+			w.faults(f)
+			f.BeforeDo = func(ctx context.Context, key, cmd []byte) error {
+				if _, op := machine.OpenMessage(cmd); op == machine.OpYield {
+					return f.BeforeAsk(ctx, key, cmd)
+				}
+				return nil
+			}
+		}
+		a, b := e.mount(noYields), e.mount()
 		db, log := e.create(b, "db", 0), e.create(b, "log", 0)
 		require.NoError(t, a.SetLock(ctx, flock(db.n.no, 1, false)))
 		e.known(a, log.n.no)
@@ -111,6 +120,46 @@ func TestOverdueRecallEndsNoSession(t *testing.T) {
 		}
 		e.done(db)
 		e.done(log)
+	})
+}
+
+// A delegation does not lapse, so a mount must return it even if it cannot poll for recalls.
+func TestDelegationIsReturnedWhileQueriesFail(t *testing.T) {
+	for name, forget := range map[string]func(*FS){
+		"known":           func(*FS) {},
+		"unknown outcome": func(fs *FS) { fs.leases.doubt(fs.Session()) },
+		"lost track":      func(fs *FS) { fs.leases.forget() },
+	} {
+		t.Run(name, func(t *testing.T) { testDelegationIsReturned(t, forget) })
+	}
+}
+
+func testDelegationIsReturned(t *testing.T, forget func(*FS)) {
+	bubble(t, func(t *testing.T, e *env) {
+		var w wire
+		a, b := e.mount(w.faults), e.mount()
+		db := e.create(b, "db", 0)
+		defer e.done(db)
+		require.NoError(t, a.SetLock(ctx, flock(db.n.no, 1, false)))
+		for _, name := range []string{"1", "2", "3", "4", "5", "6"} {
+			e.done(e.create(a, name, 0))
+			e.known(a, machine.Root)
+		}
+		_, err := a.Lookup(ctx, &machine.Caller{}, machine.Root, "last")
+		requireFails(t, err, store.KindNotFound, machine.ReasonName)
+		w.cut(false, true)
+		defer w.cut(false, false)
+		time.Sleep(4 * time.Second) // the long poll has ended
+		queued := a.behind.count()
+		e.done(e.create(a, "last", 0))
+		require.Greater(t, a.behind.count(), queued, "the directory was delegated")
+		forget(a)
+
+		limited, cancel := context.WithTimeout(ctx, a.cfg.Lease)
+		defer cancel()
+		_, err = b.Lookup(limited, &machine.Caller{}, machine.Root, "last")
+		require.NoError(t, err)
+		e.requireLocked(b, db.n.no)
 	})
 }
 

@@ -56,7 +56,7 @@ func (s *session) keepAlive(ctx context.Context, x machine.Renew, former machine
 }
 
 // sendRenewal uses the newest command that the cluster knows. The older ones do not tell of recalls,
-// so there may be some after each.
+// so the listener looks for some after each.
 func (s *session) sendRenewal(ctx context.Context, x *machine.Protect) (*machine.Protected, error) {
 	if !toCome(s.rest.unprotected) {
 		r, err := s.fs.rows.Protect(ctx, x)
@@ -65,15 +65,16 @@ func (s *session) sendRenewal(ctx context.Context, x *machine.Protect) (*machine
 		}
 		s.rest.unprotected = time.Now().Add(protectRetry)
 	}
+	defer s.fs.listener.check()
 	if !toCome(s.rest.unknown) {
 		r, err := s.fs.rows.KeepAlive(ctx, &x.KeepAlive)
 		if !unsupported(err) {
-			return &machine.Protected{KeptAlive: *r, Recalled: true}, err
+			return &machine.Protected{KeptAlive: *r}, err
 		}
 		s.rest.unknown = time.Now().Add(keepAliveRetry)
 	}
 	r, err := s.fs.rows.Renew(ctx, &x.Renew)
-	return &machine.Protected{KeptAlive: machine.KeptAlive{Renewed: *r}, Recalled: true}, err
+	return &machine.Protected{KeptAlive: machine.KeptAlive{Renewed: *r}}, err
 }
 
 // unsupported reports whether a command was rejected because the cluster or a node is too old for it.

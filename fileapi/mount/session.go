@@ -217,10 +217,10 @@ func (s *session) renew(ctx context.Context, number machine.SessionID) (rest tim
 		s.former = noSession
 	}
 	s.mu.Unlock()
-	if r.Recalled {
-		s.fs.listener.check()
-	}
 	s.note(number, number, began, r.Now)
+	if len(r.Recalled) > 0 {
+		s.fs.listener.remind(r.Recalled)
+	}
 	if r.Reap || s.rest.reaping {
 		if s.rest.reaping = s.reap(ctx); s.rest.reaping {
 			return 0, nil

@@ -22,9 +22,12 @@ func applyProtect(x *machine.Protect, c *change) (machine.Wirer, error) {
 			c.putSession(x.Replaces, old)
 		}
 	}
-	return out, c.ignoringLocks(machine.Root).eachHeldAtRoot(x.Session, heldRecall, func(k heldKind, _ machine.Ino) (bool, error) {
-		out.Recalled = k == heldRecall
-		return true, nil
+	return out, c.ignoringLocks(machine.Root).eachHeldAtRoot(x.Session, heldRecall, func(k heldKind, n machine.Ino) (bool, error) {
+		if k != heldRecall {
+			return true, nil
+		}
+		out.Recalled = append(out.Recalled, n)
+		return len(out.Recalled) == machine.MaxLeases, nil
 	})
 }
 

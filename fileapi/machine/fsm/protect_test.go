@@ -35,7 +35,7 @@ func TestOverdueLeasesEndNoProtectedSession(t *testing.T) {
 		n := e.make(dir, "f", machine.TypeFile, 0o666)
 		lent := e.make(machine.Root, "lent", machine.TypeDir, 0o777)
 		holder := e.session("holder")
-		require.False(t, e.protect(holder, 0).Recalled)
+		require.Empty(t, e.protect(holder, 0).Recalled)
 		_, err := e.c.Lease(ctx, &machine.Lease{Caller: machine.Caller{Session: holder}, Inos: []machine.Ino{n}})
 		require.NoError(t, err)
 		d, err := e.c.Delegate(ctx, &machine.Delegate{Caller: machine.Caller{Session: holder}, Dir: lent})
@@ -53,14 +53,14 @@ func TestOverdueLeasesEndNoProtectedSession(t *testing.T) {
 		}
 		require.NoError(t, e.write(e.first, n, "x"), "the read lease has lapsed")
 		requireFails(t, chmodLent(), store.KindConflict, machine.ReasonRecall)
-		require.True(t, e.protect(holder, 0).Recalled)
+		require.ElementsMatch(t, []machine.Ino{n, lent}, e.protect(holder, 0).Recalled)
 		notices, err := e.c.Notices(ctx, holder)
 		require.NoError(t, err)
 		require.ElementsMatch(t, []machine.Ino{n, lent}, notices.Recalled)
 
 		require.NoError(t, e.c.Yield(ctx, &machine.Yield{Session: holder, Inos: notices.Recalled}))
 		require.NoError(t, chmodLent())
-		require.False(t, e.protect(holder, 0).Recalled)
+		require.Empty(t, e.protect(holder, 0).Recalled)
 	})
 }
 
