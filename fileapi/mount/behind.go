@@ -27,7 +27,9 @@ type behind struct {
 	fs   *FS
 	poke chan struct{} // has run look at the queue again
 
-	layout machine.Layout // see learnSplit; only run uses it
+	// See learnSplit. Only run uses these.
+	layout      machine.Layout
+	layoutRetry time.Time
 
 	mu      sync.Mutex
 	queue   []*promise    // promises number ended+1 to made

@@ -1,7 +1,9 @@
 package mount
 
 import (
+	"context"
 	"sync"
+	"time"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/store"
@@ -17,15 +19,24 @@ type result struct {
 	err     error // the outcome is unknown
 }
 
+// layoutTimeout limits how long the commit queue, and so every recall, waits for the layout.
+const layoutTimeout = time.Second
+
 // learnSplit reports whether a commit failed because the filesystem is split, and that is news.
+// While the layout cannot be read, rejected operations are sent one by one.
 func (b *behind) learnSplit(err error) bool {
-	if b.layout.Split || store.ReasonOf(err) != machine.ReasonAlone {
+	if b.layout.Split || store.ReasonOf(err) != machine.ReasonAlone || toCome(b.layoutRetry) {
 		return false
 	}
-	if layout, err := b.fs.rows.Layout(b.fs.ctx); err == nil {
-		b.layout = layout
+	ctx, cancel := context.WithTimeout(b.fs.ctx, layoutTimeout)
+	defer cancel()
+	layout, err := b.fs.rows.Layout(ctx)
+	if err != nil {
+		b.layoutRetry = time.Now().Add(b.fs.cfg.Lease)
+		return false
 	}
-	return b.layout.Split
+	b.layout = layout
+	return layout.Split
 }
 
 // joins reports whether a promise may be sent together with the head of the queue.

@@ -121,6 +121,46 @@ func TestCommitsGoToRangesAtOnce(t *testing.T) {
 	})
 }
 
+// The client retries a query for hours. The commit queue must not wait for one, because recalls wait for the queue.
+func TestCommitsContinueWhileTheLayoutIsUnavailable(t *testing.T) {
+	bubble(t, func(t *testing.T, e *env) {
+		const writers, each = 6, 20
+		e.split()
+		var unavailable atomic.Bool
+		var blocked atomic.Int64
+		fs := e.mount(func(f *memstore.Faulty) {
+			f.BeforeDo = func(ctx context.Context, _, _ []byte) error {
+				return retry.Sleep(ctx, 10*time.Millisecond)
+			}
+			f.BeforeAsk = func(ctx context.Context, _, query []byte) error {
+				if _, kind := machine.OpenMessage(query); kind != machine.QueryLayout || !unavailable.Load() {
+					return nil
+				}
+				blocked.Add(1)
+				return retry.Sleep(ctx, time.Minute)
+			}
+		})
+		var dirs []machine.Ino
+		for i := range writers {
+			dirs = append(dirs, e.delegated(fs, fmt.Sprint(i)))
+		}
+
+		unavailable.Store(true)
+		began := time.Now()
+		var all sync.WaitGroup
+		for _, dir := range dirs {
+			all.Go(func() {
+				for i := range each {
+					assert.NoError(t, smallFile(fs, dir, fmt.Sprint(i)))
+				}
+			})
+		}
+		all.Wait()
+		require.Less(t, time.Since(began), fs.cfg.Lease/3)
+		require.EqualValues(t, 1, blocked.Load())
+	})
+}
+
 // What a mount announces and reaps waits for a range that is away. Its session is renewed all the same.
 func TestSessionOutlivesTheOutageOfARange(t *testing.T) {
 	for _, announces := range []bool{false, true} {
