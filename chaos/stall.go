@@ -19,6 +19,7 @@ const explainEvery = time.Minute
 // fail records a failure, with the stacks of the nodes if it is the first.
 func (r *run) fail(err error) {
 	if err != nil {
+		r.say("failed: %v", err)
 		r.cluster.SaveStacks()
 	}
 	r.report.fail(err)
