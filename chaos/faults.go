@@ -36,7 +36,7 @@ func (r *run) injectAll(ctx context.Context) error {
 				Cluster: r.cluster, Victim: victims[rng.IntN(len(victims))], Clients: &r.clients, Has: r.host.has, MaxStall: r.MaxStall,
 				Hold: (r.Hold/2 + time.Duration(rng.Int64N(int64(r.Hold)))).Round(time.Millisecond),
 				Rand: rand.New(rand.NewPCG(rng.Uint64(), 0)), // what it draws does not move later faults
-				Say:  func(format string, args ...any) { r.say(n.Name+": "+format, args...) },
+				Say:  r.announcer(n.Name),
 			}
 			if r.Duration > 0 && row.Longest > (end+overtime-r.log.Now()).Seconds() {
 				continue
@@ -54,13 +54,21 @@ func (r *run) injectAll(ctx context.Context) error {
 	}
 }
 
+// announcer returns the function that prints the steps of a fault. Each step begins under full load.
+func (r *run) announcer(name string) func(string, ...any) {
+	return func(format string, args ...any) {
+		r.throttle.Reset()
+		r.say(name+": "+format, args...)
+	}
+}
+
 // checkLastPromise checks a promise of the healed cluster, which must make one.
 func (r *run) checkLastPromise(ctx context.Context) error {
 	limited, cancel := context.WithTimeout(ctx, r.Patience)
 	defer cancel()
 	f := &nemesis.Fault{
 		Cluster: r.cluster, Clients: &r.clients, Rand: rand.New(rand.NewPCG(r.Seed, 1)),
-		Say: func(format string, args ...any) { r.say("after all faults: "+format, args...) },
+		Say: r.announcer("after all faults"),
 	}
 	if err := f.CheckPromise(limited); err != nil {
 		return fmt.Errorf("after all faults: %w", err)

@@ -32,6 +32,8 @@ type Options struct {
 	// Hold is the mean length of a fault, and Patience how much longer it may take until
 	// the cluster is clean. Both are above 0.
 	Hold, Patience time.Duration
+	// ThrottleAfter is how long clients work at full speed after each step of a fault; 0: always.
+	ThrottleAfter time.Duration
 	// Progress gets a line for each step.
 	Progress io.Writer
 }
@@ -47,6 +49,7 @@ type run struct {
 	workloads []*workload.Workload
 	nfs       *workload.NFS
 	reshaper  *workload.Reshaper
+	throttle  workload.Throttle
 	progress  chan struct{} // see progressed
 }
 
@@ -68,6 +71,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 		}
 	}
 	r := &run{Options: o, host: host, log: history.NewLog(), report: Report{Seed: o.Seed, Dir: o.Dir}}
+	r.throttle.After = o.ThrottleAfter
 	r.progress = make(chan struct{}, 1)
 	r.Nemeses, r.report.LeftOut = host.sift(o.Nemeses)
 	for _, l := range r.report.LeftOut {
@@ -121,12 +125,15 @@ func (r *run) exercise(outer context.Context) error {
 	defer stop()
 	for _, w := range r.workloads {
 		r.report.Workloads = append(r.report.Workloads, WorkloadRow{Name: w.Name})
+		w.Throttle = &r.throttle
 		clients.Go(func() { w.Run(load, r.Seed) })
 	}
 	if small := r.clients.SmallFiles; small != nil {
 		r.report.Workloads = append(r.report.Workloads, WorkloadRow{Name: workload.SmallFilesName})
+		small.Throttle = &r.throttle
 		clients.Go(func() { small.Run(load, r.Seed) })
 	}
+	r.reshaper.Throttle = &r.throttle
 	reshaped := make(chan error, 1)
 	go func() { reshaped <- r.reshaper.Run(load, r.Seed) }()
 	r.fail(r.injectAll(ctx))

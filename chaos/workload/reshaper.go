@@ -30,7 +30,8 @@ type Reshaper struct {
 	// Counts may be read after Run has returned.
 	Counts RangeCounts
 	// Files are the clients of the filesystem, if there is one. Set it before Run.
-	Files *Workload
+	Files    *Workload
+	Throttle *Throttle
 
 	cluster   *testproc.Cluster
 	objects   *Workload
@@ -65,7 +66,7 @@ func (r *Reshaper) Run(ctx context.Context, seed uint64) error {
 	g, ctx := errgroup.WithContext(ctx)
 	nodes := slices.Clone(r.cluster.Nodes())
 	g.Go(func() error {
-		for rng := rand.New(rand.NewPCG(seed, clients)); retry.Sleep(ctx, reshapeRest) == nil; {
+		for rng := rand.New(rand.NewPCG(seed, clients)); r.Throttle.rest(ctx, reshapeRest) == nil; {
 			if api, err := nodes[rng.IntN(len(nodes))].AdminClient(); err == nil {
 				r.change(ctx, api, rng)
 			}
@@ -73,7 +74,7 @@ func (r *Reshaper) Run(ctx context.Context, seed uint64) error {
 		return nil
 	})
 	g.Go(func() (err error) {
-		for rng := rand.New(rand.NewPCG(seed, clients+1)); err == nil && retry.Sleep(ctx, reshapeRest) == nil; {
+		for rng := rand.New(rand.NewPCG(seed, clients+1)); err == nil && r.Throttle.rest(ctx, reshapeRest) == nil; {
 			err = r.list(ctx, rng)
 		}
 		return err

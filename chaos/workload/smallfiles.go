@@ -14,7 +14,6 @@ import (
 
 	"github.com/cairn-storage/cairn/chaos/history"
 	"github.com/cairn-storage/cairn/internal/parallel"
-	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 // SmallFilesName is the name of [SmallFiles] in reports.
@@ -35,6 +34,8 @@ const (
 // through another mount, with the calls that returned 0 in it: in [SmallFiles.Check], before
 // it is removed, and in [SmallFiles.ReadBack].
 type SmallFiles struct {
+	Throttle *Throttle
+
 	writers []*writer
 	values  atomic.Int64
 
@@ -203,7 +204,7 @@ func (w *writer) run(ctx context.Context, rng *rand.Rand) {
 			default:
 			}
 		}
-		retry.Sleep(ctx, time.Duration(rng.Int64N(int64(2*burstRest))))
+		w.all.Throttle.rest(ctx, time.Duration(rng.Int64N(int64(2*burstRest))))
 	}
 }
 

@@ -43,9 +43,10 @@ type driver interface {
 
 // Workload is some clients of one protocol.
 type Workload struct {
-	Name   string
-	driver driver
-	log    *history.Log
+	Name     string
+	Throttle *Throttle
+	driver   driver
+	log      *history.Log
 
 	clients  int           // the default if zero
 	interval time.Duration // see [Custom]
@@ -83,7 +84,7 @@ func (w *Workload) work(ctx context.Context, client int, rng *rand.Rand) {
 		} else if op.Key >= 0 && !op.Refused {
 			seen = max(op.Value, history.Absent)
 		}
-		time.Sleep(w.pause(rng))
+		w.Throttle.rest(ctx, w.pause(rng))
 	}
 }
 

@@ -43,8 +43,8 @@ collected.`,
 			if o.Nemeses, err = nemesis.Choose(names); err != nil {
 				return cmderr.Usage(err)
 			}
-			if len(names) == 0 || o.Duration < 0 || o.Hold <= 0 || o.Patience <= 0 {
-				return usagef("--nemeses must not be empty, --duration must not be negative, and --hold and --heal-timeout must be above 0")
+			if len(names) == 0 || o.Duration < 0 || o.ThrottleAfter < 0 || o.Hold <= 0 || o.Patience <= 0 {
+				return usagef("--nemeses must not be empty, --duration and --throttle-after must not be negative, and --hold and --heal-timeout must be above 0")
 			}
 			if o.Binary, err = chaosBinary("--binary", o.Binary); err != nil {
 				return err
@@ -67,6 +67,7 @@ collected.`,
 	f.DurationVar(&o.Hold, "hold", 8*time.Second, "mean duration of a fault")
 	f.DurationVar(&o.Patience, "heal-timeout", 10*time.Minute, "time allowed for the cluster to heal after a fault")
 	keepOldFlag(f, "heal-timeout", "patience")
+	f.DurationVar(&o.ThrottleAfter, "throttle-after", 0, "slow the clients down this long after each step of a fault, for hosts that are short of CPU (default never)")
 	f.StringVar(&o.Binary, "binary", "", "cairn executable for the nodes and mounts (default this one)")
 	f.StringVar(&o.PreviousBinary, "previous-binary", "", "cairn executable that the upgrade starts from (default --binary, limited to its previous cluster version)")
 	f.DurationVar(&o.MaxStall, "max-stall", 2*time.Second, "longest time that an upgrade may hold up a client")
