@@ -19,11 +19,15 @@ func (h topologyHandler) recovery(step func(recovery.Cluster, context.Context, r
 }
 
 func (h topologyHandler) removeNode(r *http.Request) (any, error) {
-	f, n, err := h.nodes.currentFacts(r)
+	name := r.PathValue("name")
+	var n *node.Node
+	f, err := topology.AwaitReports(r.Context(), name, func() (f *health.Facts, err error) {
+		f, n, err = h.nodes.currentFacts(r)
+		return f, err
+	})
 	if err != nil {
 		return nil, err
 	}
-	name := r.PathValue("name")
 	id, err := topology.CheckRemoval(f, name, h.journals.onDisks(r.Context()))
 	if err != nil {
 		return nil, err
