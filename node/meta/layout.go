@@ -51,7 +51,7 @@ func (r *rangeRow) bounds(col store.Col) (lower, upper []byte) {
 
 // has reports whether a row key is that of a machine's row in the range.
 func (r *rangeRow) has(row []byte) bool {
-	if len(row) < 9 || checkCol(store.Col(row[0])) != nil || store.NS(be64(row[1:9])) != r.ns {
+	if len(row) < 9 || !isMachineCol(store.Col(row[0])) || store.NS(be64(row[1:9])) != r.ns {
 		return false
 	}
 	key, _, _, err := splitKey(row[9:], nil)

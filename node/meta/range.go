@@ -45,11 +45,14 @@ func (r *rangeRow) check(col store.Col, key []byte) error {
 }
 
 func checkCol(col store.Col) error {
-	if col < 0x10 || col >= 0x40 {
+	if !isMachineCol(col) {
 		return store.Errorf(store.KindInvalid, "use row", "column %#x is not a machine's", col)
 	}
 	return nil
 }
+
+// isMachineCol reports whether a column belongs to a state machine.
+func isMachineCol(col store.Col) bool { return col >= 0x10 && col < 0x40 }
 
 // clamp cuts [lower, upper) to the range.
 func (r *rangeRow) clamp(lower, upper []byte) (lo, hi []byte) {

@@ -4,7 +4,7 @@ import "github.com/cairn-storage/cairn/store"
 
 // machineOf returns the machine whose row has a key; nil if it is the host's own.
 func machineOf(machines []store.Machine, key []byte) store.Machine {
-	if len(key) < 9 || checkCol(store.Col(key[0])) != nil {
+	if len(key) < 9 || !isMachineCol(store.Col(key[0])) {
 		return nil
 	}
 	for _, m := range machines {

@@ -39,7 +39,7 @@ func (s *Scan) Counts(row *pb.Row) (bool, error) {
 			s.group[store.NS(l.Ns)] = &mirrored{ranges: slices.DeleteFunc(rangesOf(l), func(r *rangeRow) bool { return r.state == receiving })}
 		}
 		return false, err
-	case checkCol(store.Col(col)) != nil || len(row.Key) < 9:
+	case !isMachineCol(store.Col(col)) || len(row.Key) < 9:
 		return false, nil
 	}
 	has := s.group[store.NS(be64(row.Key[1:9]))]
