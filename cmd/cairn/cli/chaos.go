@@ -67,7 +67,7 @@ collected.`,
 	f.DurationVar(&o.Hold, "hold", 8*time.Second, "mean duration of a fault")
 	f.DurationVar(&o.Patience, "heal-timeout", 10*time.Minute, "time allowed for the cluster to heal after a fault")
 	keepOldFlag(f, "heal-timeout", "patience")
-	f.DurationVar(&o.ThrottleAfter, "throttle-after", 0, "slow the clients down this long after each step of a fault, for hosts that are short of CPU (default never)")
+	f.DurationVar(&o.ThrottleAfter, "throttle-after", 0, "slow the clients down once a step of a fault has lasted this long, for hosts that are short of CPU (default never)")
 	f.StringVar(&o.Binary, "binary", "", "cairn executable for the nodes and mounts (default this one)")
 	f.StringVar(&o.PreviousBinary, "previous-binary", "", "cairn executable that the upgrade starts from (default --binary, limited to its previous cluster version)")
 	f.DurationVar(&o.MaxStall, "max-stall", 2*time.Second, "longest time that an upgrade may hold up a client")
