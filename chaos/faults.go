@@ -34,9 +34,10 @@ func (r *run) injectAll(ctx context.Context) error {
 			}
 			f := &nemesis.Fault{
 				Cluster: r.cluster, Victim: victims[rng.IntN(len(victims))], Clients: &r.clients, Has: r.host.has, MaxStall: r.MaxStall,
-				Hold: (r.Hold/2 + time.Duration(rng.Int64N(int64(r.Hold)))).Round(time.Millisecond),
-				Rand: rand.New(rand.NewPCG(rng.Uint64(), 0)), // what it draws does not move later faults
-				Say:  r.announcer(n.Name),
+				HealTimeout: r.Patience,
+				Hold:        (r.Hold/2 + time.Duration(rng.Int64N(int64(r.Hold)))).Round(time.Millisecond),
+				Rand:        rand.New(rand.NewPCG(rng.Uint64(), 0)), // what it draws does not move later faults
+				Say:         r.announcer(n.Name),
 			}
 			if r.Duration > 0 && row.Longest > (end+overtime-r.log.Now()).Seconds() {
 				continue

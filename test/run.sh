@@ -100,7 +100,7 @@ compile() { nice go list -export -test -deps "$@" >/dev/null; }
 chaos() {
 	CGO_ENABLED=1 go build -race -o "$tmp/cairn-race" ./cmd/cairn || return
 	GODEBUG=$keep_heap GORACE="$keep_shadow halt_on_error=1" \
-		"$TEST_CAIRN_BINARY" chaos "$(mktemp -d)" --binary "$tmp/cairn-race" --hold 2s --max-stall 1m --throttle-after 15s
+		"$TEST_CAIRN_BINARY" chaos "$(mktemp -d)" --binary "$tmp/cairn-race" --hold 2s --max-stall 1m --throttle-after 15s --heal-timeout 30m
 }
 
 # wrap_aws shortens the start of aws, which the tests run hundreds of times. pyenv's shim adds half

@@ -14,7 +14,7 @@ func (f *Fault) contention(ctx context.Context) error {
 		seed := f.Rand.Uint64()
 		run := workload.Contention{
 			Filesystem: fmt.Sprintf("%s-%x", layout, seed), Dir: filepath.Dir(f.Clients.Mounts[0].Dir),
-			Split: layout == "split", Duration: f.Hold, Seed: seed,
+			Split: layout == "split", Duration: f.Hold, Seed: seed, RoundTimeout: f.HealTimeout / 5,
 		}
 		f.Say("programs compete on a %s filesystem for %v", layout, f.Hold)
 		progress, err := run.Run(ctx, f.Cluster)

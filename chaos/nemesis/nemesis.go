@@ -108,7 +108,9 @@ type Fault struct {
 	// Hold is how long the cause lasts.
 	Hold     time.Duration
 	MaxStall time.Duration
-	Rand     *rand.Rand
+	// HealTimeout is how long the fault may take beyond its hold.
+	HealTimeout time.Duration
+	Rand        *rand.Rand
 	// Say tells what is being done.
 	Say func(format string, args ...any)
 	// Clients are those of the run.

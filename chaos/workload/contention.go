@@ -30,6 +30,8 @@ type Contention struct {
 	Work     []string
 	Duration time.Duration
 	Seed     uint64
+	// RoundTimeout raises the limit of two minutes for a round, for slow builds.
+	RoundTimeout time.Duration
 }
 
 // Run needs a healthy cluster. Nothing is mounted afterwards.
@@ -53,7 +55,7 @@ func (x Contention) mountAndCheck(ctx context.Context, c *testproc.Cluster) ([]c
 		return nil, err
 	}
 	o := contention.Options{
-		Work: x.Work, Duration: x.Duration, Patience: contentionPatience, Seed: x.Seed,
+		Work: x.Work, Duration: x.Duration, Patience: max(x.RoundTimeout, contentionPatience), Seed: x.Seed,
 		Restore: func(ctx context.Context, path string) error {
 			_, err := c.Nodes()[0].Cairn(ctx, "fs", "restore", x.Filesystem, "/"+path)
 			return err
