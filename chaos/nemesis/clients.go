@@ -81,12 +81,13 @@ func (f *Fault) mountCut(ctx context.Context) error {
 		return err
 	}
 	began := time.Now()
-	return errors.Join(
+	err := errors.Join(
 		f.hold(ctx),
 		eventually(ctx, fmt.Sprintf("list %s on the mount that has its network", dir), func(ctx context.Context) error {
 			return f.Clients.Probe.List(ctx, other.Dir, dir)
 		}),
 		retry.Sleep(ctx, leaseTime+f.Hold-time.Since(began)),
-		cut.Process.Mend(),
 	)
+	f.Say("%s has its network again", cut.Dir)
+	return errors.Join(err, cut.Process.Mend())
 }

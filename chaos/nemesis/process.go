@@ -47,7 +47,7 @@ func (f *Fault) pause(ctx context.Context) error {
 func (f *Fault) rollingRestart(ctx context.Context) error {
 	f.Say("%v in turn", nodes(f.Cluster.Nodes()))
 	for _, n := range f.Cluster.Nodes() {
-		if err := n.Stop(); err != nil {
+		if err := f.stopUnderLoad(n); err != nil {
 			return err
 		}
 		if err := start(ctx, n); err != nil {
@@ -55,6 +55,12 @@ func (f *Fault) rollingRestart(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// stopUnderLoad stops a node as a step of its own, so that throttled clients return to full speed.
+func (f *Fault) stopUnderLoad(n *testproc.Node) error {
+	f.Say("%s stops", n.Name)
+	return n.Stop()
 }
 
 // start starts a node, and waits until it serves and votes.

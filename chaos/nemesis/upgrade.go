@@ -47,7 +47,7 @@ func (f *Fault) roll(ctx context.Context, previous bool) error {
 	f.Rand.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
 	f.Say("%v restart with the %s version", order, map[bool]string{true: "previous", false: "new"}[previous])
 	for i, n := range order {
-		if err := stopWhenOK(ctx, n); err != nil {
+		if err := f.stopWhenOK(ctx, n); err != nil {
 			return err
 		}
 		f.Cluster.Install(n, previous)
@@ -67,11 +67,11 @@ func (f *Fault) roll(ctx context.Context, previous bool) error {
 	return f.useNewFormats(ctx, false)
 }
 
-func stopWhenOK(ctx context.Context, n *testproc.Node) error {
+func (f *Fault) stopWhenOK(ctx context.Context, n *testproc.Node) error {
 	if _, err := n.Cairn(ctx, "node", "ok-to-stop", n.Name, "--wait"); err != nil {
 		return err
 	}
-	return n.Stop()
+	return f.stopUnderLoad(n)
 }
 
 // finalizeWithKill kills the leader of the root group at about the time that it has the command.
@@ -154,7 +154,7 @@ func passesTmpfile() bool {
 // startPrevious checks that the way back is closed, and that the attempt does no harm.
 func (f *Fault) startPrevious(ctx context.Context) error {
 	n := f.Victim
-	if err := stopWhenOK(ctx, n); err != nil {
+	if err := f.stopWhenOK(ctx, n); err != nil {
 		return err
 	}
 	f.Say("%s must not start with the previous version", n.Name)
