@@ -963,21 +963,22 @@ func (x *MissingShards) GetOldestMs() int64 {
 
 // OwedReport is what a group has still to do, as its leader's last pass found it.
 type OwedReport struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	DebtsByLeft    map[uint32]uint64      `protobuf:"bytes,1,rep,name=debts_by_left,json=debtsByLeft,proto3" json:"debts_by_left,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`  // blobs that lack shards, by how many more they can lose
-	OverdueDeletes uint64                 `protobuf:"varint,2,opt,name=overdue_deletes,json=overdueDeletes,proto3" json:"overdue_deletes,omitempty"`                                                                      // dead blobs that could not be deleted yet
-	WaitingDeletes uint64                 `protobuf:"varint,3,opt,name=waiting_deletes,json=waitingDeletes,proto3" json:"waiting_deletes,omitempty"`                                                                      // dead blobs that are not due yet
-	DeleteBytes    uint64                 `protobuf:"varint,4,opt,name=delete_bytes,json=deleteBytes,proto3" json:"delete_bytes,omitempty"`                                                                               // payload bytes of both
-	Why            string                 `protobuf:"bytes,5,opt,name=why,proto3" json:"why,omitempty"`                                                                                                                   // why something waits
-	OldestDebtMs   int64                  `protobuf:"varint,6,opt,name=oldest_debt_ms,json=oldestDebtMs,proto3" json:"oldest_debt_ms,omitempty"`                                                                          // creation of the oldest blob with a debt, 0: none
-	ReadDeletes    uint64                 `protobuf:"varint,7,opt,name=read_deletes,json=readDeletes,proto3" json:"read_deletes,omitempty"`                                                                               // of the waiting ones, those that only the read horizon holds
-	HeldDeletes    map[uint32]uint64      `protobuf:"bytes,8,rep,name=held_deletes,json=heldDeletes,proto3" json:"held_deletes,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`    // of the overdue ones, those that one disk has yet to delete, by disk
-	Debts          *JobReport             `protobuf:"bytes,9,opt,name=debts,proto3" json:"debts,omitempty"`                                                                                                               // in shards
-	Deletes        *JobReport             `protobuf:"bytes,10,opt,name=deletes,proto3" json:"deletes,omitempty"`                                                                                                          // in overdue blobs
-	DebtsByDisk    map[uint32]uint64      `protobuf:"bytes,11,rep,name=debts_by_disk,json=debtsByDisk,proto3" json:"debts_by_disk,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // shards, by who should have them
-	DeleteRawBytes uint64                 `protobuf:"varint,12,opt,name=delete_raw_bytes,json=deleteRawBytes,proto3" json:"delete_raw_bytes,omitempty"`                                                                   // delete_bytes on the disks, each blob in its own code
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	DebtsByLeft     map[uint32]uint64      `protobuf:"bytes,1,rep,name=debts_by_left,json=debtsByLeft,proto3" json:"debts_by_left,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`  // blobs that lack shards, by how many more they can lose
+	OverdueDeletes  uint64                 `protobuf:"varint,2,opt,name=overdue_deletes,json=overdueDeletes,proto3" json:"overdue_deletes,omitempty"`                                                                      // dead blobs that could not be deleted yet
+	WaitingDeletes  uint64                 `protobuf:"varint,3,opt,name=waiting_deletes,json=waitingDeletes,proto3" json:"waiting_deletes,omitempty"`                                                                      // dead blobs that are not due yet
+	DeleteBytes     uint64                 `protobuf:"varint,4,opt,name=delete_bytes,json=deleteBytes,proto3" json:"delete_bytes,omitempty"`                                                                               // payload bytes of both
+	Why             string                 `protobuf:"bytes,5,opt,name=why,proto3" json:"why,omitempty"`                                                                                                                   // why something waits
+	OldestDebtMs    int64                  `protobuf:"varint,6,opt,name=oldest_debt_ms,json=oldestDebtMs,proto3" json:"oldest_debt_ms,omitempty"`                                                                          // creation of the oldest blob with a debt, 0: none
+	ReadDeletes     uint64                 `protobuf:"varint,7,opt,name=read_deletes,json=readDeletes,proto3" json:"read_deletes,omitempty"`                                                                               // of the waiting ones, those that only the read horizon holds
+	HeldDeletes     map[uint32]uint64      `protobuf:"bytes,8,rep,name=held_deletes,json=heldDeletes,proto3" json:"held_deletes,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`    // of the overdue ones, those that one disk has yet to delete, by disk
+	Debts           *JobReport             `protobuf:"bytes,9,opt,name=debts,proto3" json:"debts,omitempty"`                                                                                                               // in shards
+	Deletes         *JobReport             `protobuf:"bytes,10,opt,name=deletes,proto3" json:"deletes,omitempty"`                                                                                                          // in overdue blobs
+	DebtsByDisk     map[uint32]uint64      `protobuf:"bytes,11,rep,name=debts_by_disk,json=debtsByDisk,proto3" json:"debts_by_disk,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // shards, by who should have them
+	DeleteRawBytes  uint64                 `protobuf:"varint,12,opt,name=delete_raw_bytes,json=deleteRawBytes,proto3" json:"delete_raw_bytes,omitempty"`                                                                   // delete_bytes on the disks, each blob in its own code
+	DebtsIncomplete bool                   `protobuf:"varint,13,opt,name=debts_incomplete,json=debtsIncomplete,proto3" json:"debts_incomplete,omitempty"`                                                                  // the debts could not all be read, so their counts and age prove nothing
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *OwedReport) Reset() {
@@ -1092,6 +1093,13 @@ func (x *OwedReport) GetDeleteRawBytes() uint64 {
 		return x.DeleteRawBytes
 	}
 	return 0
+}
+
+func (x *OwedReport) GetDebtsIncomplete() bool {
+	if x != nil {
+		return x.DebtsIncomplete
+	}
+	return false
 }
 
 // FillReport is a slot of a placement group that a disk of this node is being
@@ -1723,7 +1731,7 @@ const file_health_proto_rawDesc = "" +
 	"\x02pg\x18\x01 \x01(\rR\x02pg\x12\x14\n" +
 	"\x05slots\x18\x02 \x01(\rR\x05slots\x12\x14\n" +
 	"\x05blobs\x18\x03 \x01(\x04R\x05blobs\x12\x1b\n" +
-	"\toldest_ms\x18\x04 \x01(\x03R\boldestMs\"\xf1\x05\n" +
+	"\toldest_ms\x18\x04 \x01(\x03R\boldestMs\"\x9c\x06\n" +
 	"\n" +
 	"OwedReport\x12F\n" +
 	"\rdebts_by_left\x18\x01 \x03(\v2\".cairn.OwedReport.DebtsByLeftEntryR\vdebtsByLeft\x12'\n" +
@@ -1738,7 +1746,8 @@ const file_health_proto_rawDesc = "" +
 	"\adeletes\x18\n" +
 	" \x01(\v2\x10.cairn.JobReportR\adeletes\x12F\n" +
 	"\rdebts_by_disk\x18\v \x03(\v2\".cairn.OwedReport.DebtsByDiskEntryR\vdebtsByDisk\x12(\n" +
-	"\x10delete_raw_bytes\x18\f \x01(\x04R\x0edeleteRawBytes\x1a>\n" +
+	"\x10delete_raw_bytes\x18\f \x01(\x04R\x0edeleteRawBytes\x12)\n" +
+	"\x10debts_incomplete\x18\r \x01(\bR\x0fdebtsIncomplete\x1a>\n" +
 	"\x10DebtsByLeftEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\x1a>\n" +

@@ -59,11 +59,14 @@ func (b *backlog) add(missing []*pb.MissingShards) {
 	}
 }
 
+// DebtsKnown reports whether a replica has counted all debts of its group.
+func DebtsKnown(r *pb.ReplicaReport) bool { return r.GetOwed() != nil && !r.Owed.DebtsIncomplete }
+
 func (f *Facts) addBacklog(b *backlog, g *pb.GroupRow) {
 	r, current := f.backlogSource(g)
 	b.add(r.GetBacklog().GetMissing())
 	switch {
-	case !current, r.Backlog.GetIncomplete(), r.Backlog == nil && r.Owed == nil:
+	case !current, r.Backlog.GetIncomplete(), r.Backlog == nil && !DebtsKnown(r):
 		b.unknown = append(b.unknown, g.Id)
 	case r.Backlog == nil:
 		b.summaries = append(b.summaries, r.Owed)

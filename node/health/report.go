@@ -177,7 +177,7 @@ func owedReport(o worker.GroupStats) *pb.OwedReport {
 	r := &pb.OwedReport{
 		DebtsByLeft: map[uint32]uint64{}, OverdueDeletes: uint64(o.Deletions), WaitingDeletes: uint64(o.Waiting),
 		DeleteBytes: o.WaitingBytes, DeleteRawBytes: o.WaitingRaw, Why: o.Why, OldestDebtMs: int64(o.OldestDebt),
-		ReadDeletes: uint64(o.ForReads), HeldDeletes: o.ForDisks,
+		ReadDeletes: uint64(o.ForReads), HeldDeletes: o.ForDisks, DebtsIncomplete: o.DebtsIncomplete,
 		Debts: o.Jobs.Debts.Report(), Deletes: o.Jobs.Deletes.Report(), DebtsByDisk: o.DebtsByDisk,
 	}
 	for left, n := range o.DebtsByLeft {

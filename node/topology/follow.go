@@ -97,7 +97,7 @@ func diskWaits(f *health.Facts, journals Journals, chosen func(*pb.DiskRow) bool
 		// A write under an older row may have left its shard on the old disk alone.
 		_, leader := f.Leader(g.Id)
 		owed := leader.GetOwed()
-		if g.Id != uint32(root.Group) && (owed == nil || owed.OldestDebtMs != 0 && owed.OldestDebtMs <= f.Plan.DoneMs) {
+		if g.Id != uint32(root.Group) && (!health.DebtsKnown(leader) || owed.OldestDebtMs != 0 && owed.OldestDebtMs <= f.Plan.DoneMs) {
 			waits = append(waits, fmt.Sprintf("group %s has not yet reported that its blobs have all their shards", health.GroupName(g.Id)))
 		}
 	}

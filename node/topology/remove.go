@@ -44,7 +44,11 @@ func CheckRemoval(f *health.Facts, name string, journals Journals) (uint32, erro
 		return n.Id, nil
 	}
 	if f.ReportOf(n.Id) != nil {
-		return conflict(fmt.Sprintf("run `cairn apply --drain %s` and wait until it is safe to switch off", name), "the node is up, and %s", strings.Join(waits, "; "))
+		hint := fmt.Sprintf("run `cairn apply --drain %s` and wait until it is safe to switch off", name)
+		if drainEnded(f, name) && reportMissing(f) {
+			hint = "try again in a minute; if this persists, check the group with `cairn status`"
+		}
+		return conflict(hint, "the node is up, and %s", strings.Join(waits, "; "))
 	}
 	if f.Liveness[placement.NodeID(n.Id)].State == root.Up {
 		return conflict("check the network; if the node has just stopped, try again in a few seconds", "the node does not respond here but still sends heartbeats")

@@ -42,6 +42,6 @@ func drainEnded(f *health.Facts, name string) bool {
 func reportMissing(f *health.Facts) bool {
 	return slices.ContainsFunc(f.Groups, func(g *pb.GroupRow) bool {
 		_, leader := f.Leader(g.Id)
-		return leader == nil || g.Id != uint32(root.Group) && leader.Owed == nil
+		return leader == nil || g.Id != uint32(root.Group) && !health.DebtsKnown(leader)
 	})
 }

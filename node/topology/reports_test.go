@@ -10,6 +10,7 @@ import (
 	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // withNewGroup is a cluster in which a1 is drained. Its group elects b1 after a second, and reports after two.
@@ -47,6 +48,9 @@ func TestRemovalWaitsForANewGroup(t *testing.T) {
 
 		took, err = remove("a1", time.Hour)
 		require.ErrorContains(t, err, "has no leader")
+		var rejection *store.Error
+		require.ErrorAs(t, err, &rejection)
+		require.Contains(t, rejection.Hint, "try again")
 		require.Equal(t, reportTimeout, took)
 
 		took, err = remove("b1", 0)

@@ -93,6 +93,7 @@ func TestSafeOnlyWhenNothingDependsOnIt(t *testing.T) {
 		"votes":            func() { leader.Voters = append(leader.Voters, 7) },
 		"no leader":        func() { leader.Leads = false },
 		"an old debt":      func() { leader.Owed.OldestDebtMs = 99 },
+		"debts unreadable": func() { leader.Owed.DebtsIncomplete = true },
 		"a journal":        func() { volumes = []string{"vol-1"} },
 		"journals unknown": func() { err = errors.New("no quorum") },
 	} {

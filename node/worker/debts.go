@@ -36,6 +36,7 @@ const (
 func (w *Worker) payDebts(ctx context.Context, g *raftgroup.Group, s *GroupStats) (err error) {
 	defer func() { s.Jobs.Debts.SetError(err) }()
 	debts, err := w.readDebts(g, s)
+	s.DebtsIncomplete = err != nil
 	if err != nil || len(debts) == 0 {
 		return err
 	}

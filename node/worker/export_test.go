@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -24,4 +25,10 @@ func (w *Worker) DeleteFoundIn(ctx context.Context, era uint32, blob store.BlobI
 	}
 	other := &Worker{cfg: w.cfg}
 	return other.deleteUnread(ctx, topo, view.PG(placement.PGID(blob.PG())), unreferenced{blobs: []store.BlobID{blob}, era: era})
+}
+
+// PayDebts runs one pass over the debts of a group.
+func (w *Worker) PayDebts(ctx context.Context, g *raftgroup.Group) (*GroupStats, error) {
+	s := &GroupStats{DebtsByLeft: map[int]int{}, DebtsByDisk: map[uint32]uint64{}, Jobs: &GroupJobs{}}
+	return s, w.payDebts(ctx, g, s)
 }

@@ -88,6 +88,9 @@ type GroupStats struct {
 	OldestDebt   store.Time        // creation of the oldest blob with a debt
 	DebtsByDisk  map[uint32]uint64 // owed shards, by who should have them; shared
 	Jobs         *GroupJobs
+
+	// DebtsIncomplete is set if the debts could not all be read.
+	DebtsIncomplete bool
 }
 
 // Start begins the work.
