@@ -40,8 +40,12 @@ func (p *Protocol) newCaller(ctx context.Context, call store.Call) *caller {
 // do sends a command to the range of an address. reply may be nil.
 func (c *caller) do(address string, op opcode, cmd, reply wirer) error {
 	b, err := c.call.Rows.Do(c.ctx, c.call.NS, keyOf(address), message(op, cmd))
-	if err != nil || reply == nil {
+	if err != nil {
 		return err
+	}
+	store.ReportProgress(c.ctx)
+	if reply == nil {
+		return nil
 	}
 	return decode(b, reply, store.KindInternal, "reply")
 }
@@ -51,11 +55,13 @@ func (c *caller) ask(address string, op opcode, q, reply wirer) error {
 	if err != nil {
 		return err
 	}
+	store.ReportProgress(c.ctx)
 	return decode(b, reply, store.KindInternal, "reply")
 }
 
 // await gives an intent time to end, or ends it if it has had enough.
 func (c *caller) await(l *locked) error {
+	store.ReportProgress(c.ctx) // on another node, the request would lose its turn
 	if c.waiting != nil {
 		c.waiting()
 	}

@@ -115,7 +115,7 @@ const Quiet = time.Second
 
 // Interim responses.
 const (
-	StatusWaiting = http.StatusProcessing // for throughput or space: another node would be no faster
+	StatusWaiting = http.StatusProcessing // for throughput, space or more steps: another node would be no faster
 	StatusAlive   = http.StatusEarlyHints // the node runs, and waits for other nodes
 )
 

@@ -7,6 +7,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/fileapi/qos"
 	"github.com/cairn-storage/cairn/remote/protocol"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (
@@ -72,13 +73,19 @@ func (c *call) tell(status int) {
 
 // whileWaiting runs f, and tells the client after first, and then every aliveEvery, that its call is still
 // in progress. A client that hears nothing would open connections to other nodes, which adds to their load.
+// Each step that f completes restarts the client's timeout, because another node would have to repeat them all.
 // f must not use the call.
-func (c *call) whileWaiting(status int, first time.Duration, f func()) {
+func (c *call) whileWaiting(ctx context.Context, status int, first time.Duration, f func(context.Context)) {
+	ctx, progress := store.WithProgress(ctx)
 	stop, stopped := make(chan struct{}), make(chan struct{})
 	telling := time.AfterFunc(first, func() {
 		defer close(stopped)
 		for {
-			c.tell(status)
+			if progress.Take() {
+				c.still()
+			} else {
+				c.tell(status)
+			}
 			select {
 			case <-stop:
 				return
@@ -86,7 +93,7 @@ func (c *call) whileWaiting(status int, first time.Duration, f func()) {
 			}
 		}
 	})
-	f()
+	f(ctx)
 	if close(stop); !telling.Stop() {
 		<-stopped
 	}

@@ -154,7 +154,7 @@ func (s *Server) do(ctx context.Context, c *call, v *session) error {
 		return err
 	}
 	var reply []byte
-	c.whileWaiting(protocol.StatusAlive, aliveEvery, func() {
+	c.whileWaiting(ctx, protocol.StatusAlive, aliveEvery, func(ctx context.Context) {
 		if machine.Reaps(cmd) {
 			reply, err = s.reaping.do(ctx, v.FS, cmd)
 		} else {
@@ -192,7 +192,9 @@ func (s *Server) ask(ctx context.Context, c *call, v *session) error {
 	_, patience := machine.Waits(query)
 	c.waits = patience > 0
 	var reply []byte
-	c.whileWaiting(protocol.StatusAlive, patience+aliveEvery, func() { reply, err = s.cfg.Store.Ask(ctx, v.FS, q.Key, query) })
+	c.whileWaiting(ctx, protocol.StatusAlive, patience+aliveEvery, func(ctx context.Context) {
+		reply, err = s.cfg.Store.Ask(ctx, v.FS, q.Key, query)
+	})
 	if err == nil {
 		err = answered(reply)
 	}

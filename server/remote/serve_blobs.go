@@ -42,7 +42,7 @@ func (s *Server) put(ctx context.Context, c *call, v *session) error {
 	}
 	s.metrics.received.Add(float64(n))
 	var placed store.Placed
-	c.whileWaiting(protocol.StatusWaiting, aliveEvery, func() {
+	c.whileWaiting(ctx, protocol.StatusWaiting, aliveEvery, func(ctx context.Context) {
 		placed, err = s.cfg.Store.Put(ctx, store.Owner{NS: v.FS, Key: q.Key}, store.Class(q.Class), b)
 	})
 	if err != nil {
