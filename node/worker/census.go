@@ -44,8 +44,9 @@ func (w *Worker) Census(ctx context.Context) (c client.OrphanCensus, err error) 
 	return c, err
 }
 
-// censusCalls is how many blobs are asked about at a time.
-const censusCalls = 16
+// censusCalls is how many blobs are asked about at a time. It is small because all nodes
+// count at once, and the query for a pack makes a leader look up each of its members.
+const censusCalls = 2
 
 func (w *Worker) unreferenced(ctx context.Context, blobs blobSet) (names []string, err error) {
 	var mu sync.Mutex
