@@ -4,6 +4,7 @@ import (
 	"io"
 	"mime"
 	"mime/multipart"
+	"net/http"
 	"strings"
 
 	"github.com/cairn-storage/cairn/objectapi/s3err"
@@ -47,7 +48,7 @@ func Read(body io.Reader, boundary string, fileLimit int64) (*Form, error) {
 		if name == "file" {
 			f.FileName = baseName(part.FileName())
 			f.FileType = part.Header.Get("Content-Type")
-			f.File = part
+			f.File = http.MaxBytesReader(nil, part, fileLimit) // also counts what parts has read ahead
 			limited.N = fileLimit
 			return f, nil
 		}

@@ -93,6 +93,25 @@ func TestForm(t *testing.T) {
 	}
 }
 
+func TestFileLimit(t *testing.T) {
+	const limit = 1000
+	read := func(size int) ([]byte, error) {
+		body := strings.Replace(file, "hello", strings.Repeat("a", size), 1)
+		f, err := Read(strings.NewReader(body), "X", limit)
+		require.NoError(t, err)
+		return io.ReadAll(f.File)
+	}
+	data, err := read(limit)
+	require.NoError(t, err)
+	require.Len(t, data, limit)
+
+	for _, size := range []int{limit + 1, 100 * limit} {
+		data, err = read(size)
+		require.Error(t, err, "a file of %d bytes", size)
+		require.LessOrEqual(t, len(data), limit)
+	}
+}
+
 func FuzzPolicy(f *testing.F) {
 	f.Add(sample)
 	f.Fuzz(func(t *testing.T, s string) {
