@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"bytes"
 	"unicode/utf8"
 
 	"github.com/cairn-storage/cairn/internal/wire"
@@ -91,6 +92,9 @@ func (a *Attributes) wire(c *wire.Coder) {
 func (e *Encryption) wire(c *wire.Coder) {
 	c.Str(&e.KeyID, maxName)
 	c.Bytes(&e.Wrapped, maxWrapped)
+	if c.Reading {
+		e.Wrapped = bytes.Clone(e.Wrapped) // a row is valid only until its iterator moves
+	}
 	c.Bool(&e.Default)
 }
 
