@@ -25,7 +25,8 @@ type Machine interface {
 	Apply(tx Txn, at Time, cmd []byte) (reply []byte, err error)
 
 	// Read answers a query on a consistent snapshot that holds every command
-	// acknowledged before the query arrived.
+	// acknowledged before the query arrived. The host copies the reply, so it
+	// may be a slice that [Reader.Get] returned.
 	Read(rd Reader, query []byte) (reply []byte, err error)
 
 	// Inspect looks at a command before it is replicated. An error refuses it:

@@ -1,6 +1,7 @@
 package meta
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
 	"iter"
@@ -224,7 +225,10 @@ func (s *Server) ask(ctx context.Context, from fabric.Peer, req *pb.MetaAskReque
 	witness := witnessOf(from, req)
 	take := func(ctx context.Context) (*raftgroup.Snapshot, error) { return q.group.ReadWitnessed(ctx, witness) }
 	read := func() ([]byte, error) {
-		return q.onSnapshot(ctx, take, func(rd *reader) ([]byte, error) { return q.machine.Read(rd, q.Query) })
+		return q.onSnapshot(ctx, take, func(rd *reader) ([]byte, error) {
+			reply, err := q.machine.Read(rd, q.Query)
+			return bytes.Clone(reply), err // it may be a row, which is valid only until the snapshot is closed
+		})
 	}
 	if w, ok := q.machine.(store.Waiter); ok {
 		if b, patience := w.Waits(q.Query); patience > 0 {
