@@ -1,8 +1,6 @@
 package machine
 
 import (
-	"bytes"
-
 	"github.com/cairn-storage/cairn/internal/wire"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -12,12 +10,7 @@ import (
 // Format 1: u8 format | value.
 type ValueRec struct{ Value []byte }
 
-func (r *ValueRec) Wire(c *wire.Coder) {
-	c.Bytes(&r.Value, MaxXattr)
-	if c.Reading {
-		r.Value = bytes.Clone(r.Value) // a row is valid only until its iterator moves
-	}
-}
+func (r *ValueRec) Wire(c *wire.Coder) { c.Bytes(&r.Value, MaxXattr) }
 
 // SetXattr sets an extended attribute, or removes it. ACLs are set so, in the
 // form that Linux has for them, and the mode follows them.

@@ -14,7 +14,8 @@
 //
 // It is stricter than the engine where that finds bugs: a blob may be
 // referenced once in its life, never again after its Unref, and an Unref of
-// what is not referenced fails the command.
+// what is not referenced fails the command. An iterator overwrites the slices
+// that it has returned whenever it moves.
 //
 // [Faulty] wraps any store and lets a test decide how calls end.
 //

@@ -66,6 +66,7 @@ type iterator struct {
 	ok      bool
 	key     rowKey
 	value   []byte
+	lent    [][]byte // what the caller has of the current row
 }
 
 func (it *iterator) Next() bool {
@@ -88,6 +89,7 @@ func (it *iterator) SeekGE(key, suffix []byte) bool {
 
 // move goes to the first row at or behind from, inside the bounds.
 func (it *iterator) move(from btreemap.LowerBound[rowKey]) bool {
+	it.invalidate()
 	it.started, it.ok = true, false
 	for k, v := range it.rows.Ascend(from, it.stop) {
 		it.key, it.value, it.ok = k, v, true
@@ -96,7 +98,27 @@ func (it *iterator) move(from btreemap.LowerBound[rowKey]) bool {
 	return it.ok
 }
 
-func (it *iterator) Key() []byte    { return []byte(it.key.key) }
-func (it *iterator) Suffix() []byte { return []byte(it.key.suffix) }
-func (it *iterator) Value() []byte  { return it.value }
-func (it *iterator) Close() error   { return nil }
+func (it *iterator) Key() []byte    { return it.lend([]byte(it.key.key)) }
+func (it *iterator) Suffix() []byte { return it.lend([]byte(it.key.suffix)) }
+func (it *iterator) Value() []byte  { return it.lend(bytes.Clone(it.value)) }
+
+func (it *iterator) Close() error {
+	it.invalidate()
+	return nil
+}
+
+func (it *iterator) lend(b []byte) []byte {
+	it.lent = append(it.lent, b)
+	return b
+}
+
+// invalidate overwrites the slices of the current row. The engine does so only now and then,
+// which would hide a caller that keeps them.
+func (it *iterator) invalidate() {
+	for _, b := range it.lent {
+		for i := range b {
+			b[i] = 0xdb
+		}
+	}
+	it.lent = it.lent[:0]
+}

@@ -142,7 +142,7 @@ func applyCopyDirectory(x *machine.CopyDirectory, c *change) (machine.Wirer, err
 	err = c.walk(machine.ColXattr, from.Ino, nil, func(name, value []byte) (bool, error) {
 		r := &machine.ValueRec{}
 		c.put(machine.ColXattr, n.Ino, bytes.Clone(name), r)
-		return false, machine.DecodeRow(value, r, "attribute row")
+		return false, machine.DecodeRow(bytes.Clone(value), r, "attribute row")
 	})
 	if err != nil {
 		return nil, err

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"bytes"
 	"strings"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
@@ -145,7 +146,7 @@ func readXattrs(x *machine.AskXattrs, v view) (machine.Wirer, error) {
 			return true, err
 		}
 		if x.Super() || !strings.HasPrefix(string(suffix), "trusted.") {
-			out.List = append(out.List, machine.Xattr{Name: string(suffix), Value: rec.Value})
+			out.List = append(out.List, machine.Xattr{Name: string(suffix), Value: bytes.Clone(rec.Value)})
 		}
 		return false, nil
 	})
