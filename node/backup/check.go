@@ -40,7 +40,7 @@ type Checked struct {
 func (c Cluster) Check(ctx context.Context, tell func(Checked) error) error {
 	defer c.Blobs.Reading()()
 	var state Checked
-	return c.scanRows(ctx, func(rows []*pb.Row, done, groups int) error {
+	return c.scanRows(ctx, meta.Scan{}, func(rows []*pb.Row, done, groups int) error {
 		state.Done, state.Groups = done, groups
 		if err := c.checkRows(ctx, rows, &state); err != nil {
 			return err

@@ -17,8 +17,7 @@ const maxRescans = 10
 
 // scanRows calls visit with every page of the machines' rows, and with the number of groups that are
 // done. Each group is read from a snapshot taken after the call began. A row may come twice.
-func (c Cluster) scanRows(ctx context.Context, visit func(rows []*pb.Row, done, groups int) error) error {
-	var scan meta.Scan
+func (c Cluster) scanRows(ctx context.Context, scan meta.Scan, visit func(rows []*pb.Row, done, groups int) error) error {
 	queue := slices.DeleteFunc(c.Root.View().Groups(), func(g *pb.GroupRow) bool { return g.Id == uint32(root.Group) })
 	done := 0
 	for range maxRescans {

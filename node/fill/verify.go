@@ -16,11 +16,6 @@ import (
 // call began.
 type RefsFunc func(ctx context.Context, visit func(ns store.NS, what string, blob store.BlobID)) error
 
-// EachRef is the [RefsFunc] that the filler was given.
-func (f *Filler) EachRef(ctx context.Context, visit func(store.NS, string, store.BlobID)) error {
-	return f.cfg.Refs(ctx, visit)
-}
-
 const (
 	// verifyInterval is the least pause between two scans of the metadata.
 	verifyInterval = time.Second

@@ -11,6 +11,8 @@ import (
 // Scan follows a reading of the groups' rows, one group after the other, while ranges move. It tells
 // which rows count, and which ranges were missed. The zero value is ready.
 type Scan struct {
+	OnDebt func(Debt) // if set, it is called for each debt among the rows
+
 	group    map[store.NS]*mirrored // the layouts of the group that is being read
 	complete map[store.NS][]*rangeRow
 }
@@ -37,6 +39,12 @@ func (s *Scan) Counts(row *pb.Row) (bool, error) {
 		l, err := decodeLayout(row.Value)
 		if err == nil {
 			s.group[store.NS(l.Ns)] = &mirrored{ranges: slices.DeleteFunc(rangesOf(l), func(r *rangeRow) bool { return r.state == receiving })}
+		}
+		return false, err
+	case col == colDebt && s.OnDebt != nil:
+		d, err := decodeDebtRow(row.Key[1:], row.Value)
+		if err == nil {
+			s.OnDebt(d)
 		}
 		return false, err
 	case !isMachineCol(store.Col(col)) || len(row.Key) < 9:

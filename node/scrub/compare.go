@@ -146,7 +146,7 @@ func (x *comparison) check(ctx context.Context, id disk.ShardID) error {
 	if expected, err := x.cfg.Rows.Expected(ctx, owner, id.Blob, x.slot); err != nil || !expected {
 		return err
 	}
-	if now := x.cfg.Root.View().PG(x.pg.ID); now == nil || now.Gen != x.pg.Gen {
+	if !x.isCurrent(x.pg) {
 		return errGroupChanged
 	}
 	if states[0] == disk.Deleted {
@@ -156,4 +156,10 @@ func (x *comparison) check(ctx context.Context, id disk.ShardID) error {
 	}
 	defer x.cfg.Filler.Mend()
 	return x.disk.MarkMissing(id)
+}
+
+// isCurrent reports whether the cluster map still has a placement group at the same generation.
+func (c *comparer) isCurrent(pg *placement.PG) bool {
+	now := c.cfg.Root.View().PG(pg.ID)
+	return now != nil && now.Gen == pg.Gen
 }

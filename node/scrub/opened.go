@@ -1,17 +1,14 @@
 package scrub
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
-	"github.com/cairn-storage/cairn/store"
 )
 
 // A disk that is opened may be an older image of itself. It is compared at once, and promises do not
@@ -97,38 +94,4 @@ func (c *comparer) compareRemaining(ctx context.Context, done map[placement.PGID
 	}
 	c.left.Store(&left)
 	return len(left) == 0
-}
-
-// compareWithMetadata marks the shards that the disk lacks of the groups' referenced blobs. It reads
-// all metadata, and so is only for groups without another holder to compare with.
-func (c *comparer) compareWithMetadata(ctx context.Context, groups map[placement.PGID]*placement.PG) error {
-	defer c.cfg.Filler.Mend()
-	var failed error
-	err := c.cfg.Filler.EachRef(ctx, func(_ store.NS, _ string, blob store.BlobID) {
-		pg := groups[placement.PGID(blob.PG())]
-		if pg == nil || failed != nil {
-			return
-		}
-		if now := c.cfg.Root.View().PG(pg.ID); now == nil || now.Gen != pg.Gen {
-			failed = errGroupChanged
-			return
-		}
-		failed = c.markReferenced(ctx, disk.ShardID{Blob: blob, Index: pg.Encoding.Index(slices.Index(pg.Holders, c.id))})
-	})
-	return cmp.Or(err, failed)
-}
-
-// markReferenced marks a shard of a referenced blob if the disk lacks it. A tombstone is overruled:
-// it is from a deletion that a restore or recovery has discarded.
-func (c *comparer) markReferenced(ctx context.Context, id disk.ShardID) error {
-	states, err := c.disk.Has(ctx, []disk.ShardID{id})
-	if err != nil || states[0] == disk.Present {
-		return err
-	}
-	if states[0] == disk.Deleted {
-		if err := c.disk.DropTombstone(ctx, id.Blob); err != nil {
-			return err
-		}
-	}
-	return c.disk.MarkMissing(id)
 }

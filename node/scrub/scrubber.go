@@ -31,6 +31,7 @@ type Config struct {
 	Root     *root.Client
 	Filler   *fill.Filler
 	Rows     *meta.Client
+	Scan     ScanFunc
 	Logger   *slog.Logger
 
 	Journals *journal.Server // of the node's disks

@@ -13,6 +13,7 @@ import (
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/node/testcluster"
+	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -207,5 +208,36 @@ func TestOnlyCopyOverrulesATombstone(t *testing.T) {
 	c.await(func() bool {
 		disks := factsOf(c.Cluster).ReportOf(uint32(c.Node("a1").ID())).GetDisks()
 		return len(disks) == 1 && disks[0].Bad > 0
+	})
+}
+
+// A disk missed a write, and returns while the other holders are away. That is a debt, not damage.
+func TestOnlyCopyDoesNotReportOwedShardsAsDamage(t *testing.T) {
+	t.Parallel()
+	c := startWithBucket(t, testcluster.Options{Zones: 3, Nodes: 1, Machines: objects})
+	late, _ := diskOf(c.Cluster, "c1")
+	c.Stop("c1")
+	placed, err := c.st.Put(t.Context(), store.Owner{NS: c.ns, Key: []byte("k")}, store.ClassStandard, []byte("data"))
+	require.NoError(t, err)
+	_, err = machine.NewClient(c.st).Put(t.Context(), c.ns, "k", &machine.Put{Body: machine.Body{Placed: []store.Placed{placed}}, Size: 4})
+	require.NoError(t, err)
+	blob := placed.Blob
+	require.Contains(t, c.group(blob).Holders, late)
+	for _, name := range []string{"a1", "b1"} {
+		restart(c.Cluster, name, func() { require.NoError(t, os.RemoveAll(c.DiskPath(name))) })
+	}
+	c.Restart("c1")
+	c.WaitReady()
+	c.await(func() bool {
+		disks := factsOf(c.Cluster).ReportOf(uint32(c.Node("c1").ID())).GetDisks()
+		return len(disks) == 1 && !disks[0].Uncompared && !slices.Contains(disks[0].UncomparedPgs, blob.PG())
+	})
+	_, d := diskOf(c.Cluster, "c1")
+	findings, _, err := d.Findings(0)
+	require.NoError(t, err)
+	require.Empty(t, findings)
+	c.await(func() bool {
+		conditions := health.Compute(factsOf(c.Cluster)).Conditions
+		return slices.ContainsFunc(conditions, func(c health.Condition) bool { return c.Name == "data-unreadable" })
 	})
 }
