@@ -133,7 +133,7 @@ func (h *Host) adopt(ctx context.Context, id catalog.VolumeID, overdue []uint32)
 	if served && (row.Volume.Owner == h.self || !h.mustMove(row.Segments, overdue)) {
 		return nil
 	}
-	if err := h.mayAdopt(ctx, id, row); err != nil {
+	if err := h.mayAdopt(ctx, p, row); err != nil {
 		return err
 	}
 	if served {
@@ -196,18 +196,28 @@ func (h *Host) mustMove(segments machine.Segments, overdue []uint32) bool {
 }
 
 // mayAdopt fails if recovering a journal now could lose a write. Only a client may decide that.
-func (h *Host) mayAdopt(ctx context.Context, id catalog.VolumeID, row *machine.Takeover) error {
+func (h *Host) mayAdopt(ctx context.Context, p *place, row *machine.Takeover) error {
 	// After a restore a newer backup may need the journal. Then no holder lists its logs.
 	if !slices.ContainsFunc(h.cfg.Journals.Holders(), h.listsLogs) {
 		return errJournalsKept
 	}
+	// A client that reads without an owner has asked for the recovery, which had no quorum then.
+	if !h.soleUser(p) && h.hasRetiredHolder(row.Segments) && p.unowned.reaches(ctx) {
+		return nil
+	}
 	// This gives up long before a recovery would go on without retired holders.
 	ctx, cancel := context.WithTimeout(ctx, reachTimeout)
 	defer cancel()
-	if err := volume.Reach(ctx, h.volumes, id.Family, id.Branch, row.Volume.Epoch); err != nil {
-		return fmt.Errorf("reach the journal of %s: %w", id, err)
+	if err := volume.Reach(ctx, h.volumes, p.id.Family, p.id.Branch, row.Volume.Epoch); err != nil {
+		return fmt.Errorf("reach the journal of %s: %w", p.id, err)
 	}
 	return nil
+}
+
+func (h *Host) hasRetiredHolder(segments machine.Segments) bool {
+	listed := h.cfg.Journals.Holders()
+	retired := func(holder uint32) bool { return !slices.Contains(listed, holder) }
+	return slices.ContainsFunc(segments, func(s machine.Segment) bool { return slices.ContainsFunc(s.Holders, retired) })
 }
 
 func (h *Host) listsLogs(holder uint32) bool {

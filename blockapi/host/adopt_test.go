@@ -151,6 +151,52 @@ func TestAdoptionNeverGivesUpOnRetiredHolders(t *testing.T) {
 	})
 }
 
+// A client reads without a quorum, and sends nothing after the cluster is recovered.
+func TestIdleReaderGetsAnOwnerAfterARecovery(t *testing.T) {
+	for name, c := range map[string]struct {
+		retired  int
+		detaches bool
+		served   bool
+	}{
+		"one replica is left":       {retired: 2, served: true},
+		"no replica is left":        {retired: 3},
+		"the others are still down": {retired: 0},
+		"the client has detached":   {retired: 2, detaches: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withListedVolume(t, func(t *testing.T, w *world, id catalog.VolumeID, p [2]*process) {
+				d := open(t, p[1], id)
+				defer d.Close()
+				require.NoError(t, d.Flush(t.Context()))
+				before, holders := rowOf(t, w, id), holdersOf(t, w, id)
+				w.readOnly.Store(true)
+				p[0].kill()
+				w.lose(holders[0])
+				w.lose(holders[1])
+				requireNumber(t, d, 0, 1)
+				time.Sleep(10 * time.Second)
+
+				if c.detaches {
+					d.Close()
+				}
+				for _, holder := range holders[:c.retired] {
+					w.journals.Wipe(holder)
+				}
+				w.readOnly.Store(false)
+				time.Sleep(time.Minute)
+				if !c.served {
+					require.Equal(t, before.Epoch, rowOf(t, w, id).Epoch)
+					return
+				}
+				require.Equal(t, p[1].self, rowOf(t, w, id).Owner)
+				require.NotContains(t, holdersOf(t, w, id), holders[0])
+				w.journals.Kill(holders[2])
+				requireNumber(t, d, 0, 1)
+			})
+		})
+	}
+}
+
 // An owner of release 0.2.0 does not know that a holder is lost.
 func TestVolumeIsTakenFromAnOwnerThatStaysOnALostHolder(t *testing.T) {
 	withListedVolume(t, func(t *testing.T, w *world, id catalog.VolumeID, p [2]*process) {

@@ -46,6 +46,15 @@ func (u *unowned) close(only *volume.Unowned) {
 	}
 }
 
+// reaches reports whether there is a reader, and [volume.Unowned.Reach] succeeds.
+func (u *unowned) reaches(ctx context.Context) bool {
+	u.mu.RLock()
+	defer u.mu.RUnlock()
+	ctx, cancel := context.WithTimeout(ctx, reachTimeout)
+	defer cancel()
+	return u.reader != nil && u.reader.Reach(ctx) == nil
+}
+
 // mayGoUnowned reports whether a request can be answered without an owner. Bytes that were
 // written through this process and not flushed cannot: the journal replicas that are left may
 // lack them.

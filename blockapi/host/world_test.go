@@ -34,6 +34,7 @@ type world struct {
 	registerer prometheus.Registerer // of processes that start
 	unsteady   bool                  // connections break at times
 	dataless   atomic.Bool           // no blob can be read or written
+	readOnly   atomic.Bool           // the rows have only a read quorum
 
 	mu  sync.Mutex
 	rng *rand.Rand
@@ -91,9 +92,15 @@ func (w *world) start(node string) *process {
 		}
 		return p.Running(ctx)
 	}
+	writable := func(ctx context.Context, key, cmd []byte) error {
+		if w.readOnly.Load() {
+			return &store.Error{Op: "change the rows", Kind: store.KindUnavailable, Reason: store.ReasonNoQuorum}
+		}
+		return running(ctx, key, cmd)
+	}
 	var err error
 	p.Host, err = New(Config{
-		Store:    &memstore.Faulty{Store: w.store, BeforeDo: running, AfterDo: running, BeforeAsk: running, BeforeGet: w.beforeGet, BeforePut: w.beforePut},
+		Store:    &memstore.Faulty{Store: w.store, BeforeDo: writable, AfterDo: running, BeforeAsk: running, BeforeGet: w.beforeGet, BeforePut: w.beforePut},
 		Journals: &journals{w.journals, p}, Peers: &haunted{p.Process, w}, CacheBytes: 16 << 20,
 		Catalog: catalog.New(w.store), Registerer: w.registerer,
 		Logger: slog.New(slog.NewTextHandler(w.t.Output(), nil)).With("process", p.Self()),

@@ -45,14 +45,29 @@ func (u *Unowned) open(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	r, err := wal.Peek(ctx, &wal.Config{
-		Journals: v.cfg.Journals, Family: v.family, Branch: v.branch, Epoch: u.row.Volume.Epoch + 1, Key: v.pages.Key,
-	}, u.row)
+	r, err := u.peek(ctx)
 	if err != nil {
 		return err
 	}
 	v.flush.done = u.row.Volume.Flushed
 	return replayError(v.replay(ctx, r, nil))
+}
+
+func (u *Unowned) peek(ctx context.Context) (*wal.Recovered, error) {
+	v := u.v
+	return wal.Peek(ctx, &wal.Config{
+		Journals: v.cfg.Journals, Family: v.family, Branch: v.branch, Epoch: u.row.Volume.Epoch + 1, Key: v.pages.Key,
+	}, u.row)
+}
+
+// Reach returns nil if the volume is unchanged, and the journal replicas that respond still have
+// every write that a flush or FUA covered.
+func (u *Unowned) Reach(ctx context.Context) error {
+	if err := u.Check(ctx); err != nil {
+		return err
+	}
+	_, err := u.peek(ctx)
+	return err
 }
 
 // Info returns the volume's row, for which every successful read is current.
