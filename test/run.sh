@@ -218,7 +218,7 @@ cat "$tmp/summary"
 if grep -q FAILED "$tmp/summary"; then
 	# The first failures again, without the nodes' logs, for those who see only the end of the output.
 	grep -v ' level=[A-Z]* ' "$tmp/log" | grep -E -m 3 -A 7 -e '--- FAIL|Error Trace:|: (panic|fatal error): |DATA RACE' | tr -s ' \t' ' ' | cut -c 1-240 || true
-	grep -E -e '--- FAIL|: FAIL\s' "$tmp/log" | head -n 12 || true
+	grep -E -e '--- FAIL|: FAIL\s|: waited in vain' "$tmp/log" | cut -c 1-240 | head -n 12 || true
 	exit 1
 fi
 echo "all passed in $SECONDS s; $(sort -u "$skips" | wc -l) skipped tests are listed above"
