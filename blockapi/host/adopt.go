@@ -71,7 +71,8 @@ func (h *Host) watchOwners() {
 		}
 		switch err := h.adoptAll(h.life, now); {
 		case err == nil:
-			handled = true
+			handled = !h.opensAny(now.abandoned) // such an opening may yet fail
+			next = time.Now().Add(backoff.Next())
 		case errors.Is(err, errJournalsKept):
 			next = time.Now().Add(watchEvery)
 		case h.life.Err() == nil:
@@ -133,7 +134,8 @@ func (h *Host) adopt(ctx context.Context, id catalog.VolumeID, overdue []uint32)
 	if served && (row.Volume.Owner == h.self || !h.mustMove(row.Segments, overdue)) {
 		return nil
 	}
-	if err := h.mayAdopt(ctx, p, row); err != nil {
+	awaited := !served && p.awaitsOwner()
+	if err := h.mayAdopt(ctx, id, row, awaited); err != nil {
 		return err
 	}
 	if served {
@@ -171,6 +173,14 @@ func (h *Host) serves(id catalog.VolumeID, epoch uint64) bool {
 	return p.state().Epoch == epoch
 }
 
+// opensAny reports whether this process is opening or closing one of the volumes.
+func (h *Host) opensAny(volumes map[catalog.VolumeID]uint64) bool {
+	return slices.ContainsFunc(h.all(), func(p *place) bool {
+		_, listed := volumes[p.id]
+		return listed && p.state().Busy
+	})
+}
+
 // servedBy reports whether the owner in a volume's row says that it serves, opens or closes it.
 func (p *place) servedBy(v *machine.Volume) bool {
 	serves := func(st state) bool { return st.Busy || st.Epoch >= v.Epoch }
@@ -196,20 +206,23 @@ func (h *Host) mustMove(segments machine.Segments, overdue []uint32) bool {
 }
 
 // mayAdopt fails if recovering a journal now could lose a write. Only a client may decide that.
-func (h *Host) mayAdopt(ctx context.Context, p *place, row *machine.Takeover) error {
+// One that awaits an owner has done so for the writes that no flush covered.
+func (h *Host) mayAdopt(ctx context.Context, id catalog.VolumeID, row *machine.Takeover, awaited bool) error {
 	// After a restore a newer backup may need the journal. Then no holder lists its logs.
 	if !slices.ContainsFunc(h.cfg.Journals.Holders(), h.listsLogs) {
 		return errJournalsKept
 	}
-	// A client that reads without an owner has asked for the recovery, which had no quorum then.
-	if !h.soleUser(p) && h.hasRetiredHolder(row.Segments) && p.unowned.reaches(ctx) {
-		return nil
-	}
 	// This gives up long before a recovery would go on without retired holders.
 	ctx, cancel := context.WithTimeout(ctx, reachTimeout)
 	defer cancel()
-	if err := volume.Reach(ctx, h.volumes, p.id.Family, p.id.Branch, row.Volume.Epoch); err != nil {
-		return fmt.Errorf("reach the journal of %s: %w", p.id, err)
+	var err error
+	if awaited && h.hasRetiredHolder(row.Segments) {
+		err = volume.ReachFlushed(ctx, h.volumes, id.Family, id.Branch, row)
+	} else {
+		err = volume.Reach(ctx, h.volumes, id.Family, id.Branch, row.Volume.Epoch)
+	}
+	if err != nil {
+		return fmt.Errorf("reach the journal of %s: %w", id, err)
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package host
 
 import (
+	"context"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/catalog"
 	"github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/blockapi/volume"
+	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 // withListedVolume is like inBubble, with a volume that the catalog lists and that p[0] keeps open.
@@ -138,6 +140,22 @@ func TestJournalOfAReleasedVolumeIsFlushed(t *testing.T) {
 	})
 }
 
+func TestJournalIsFlushedAfterASlowOpeningFails(t *testing.T) {
+	withListedVolume(t, func(t *testing.T, w *world, id catalog.VolumeID, p [2]*process) {
+		p[0].kill()
+		// The recovery of the journal hangs, and its client leaves.
+		w.journals.SetFaults(func(uint32, string) memstore.JournalFault { return memstore.JournalFault{Delay: 2 * firstOpening} })
+		ctx, cancel := context.WithTimeout(t.Context(), firstOpening/2)
+		defer cancel()
+		_, err := p[1].Open(ctx, id)
+		require.Error(t, err)
+		w.journals.SetFaults(nil)
+		time.Sleep(2 * firstOpening) // ends before the next run of tidyFamily
+		require.Empty(t, holdersOf(t, w, id))
+		requireWritten(t, p[1], id)
+	})
+}
+
 func TestAdoptionNeverGivesUpOnRetiredHolders(t *testing.T) {
 	withListedVolume(t, func(t *testing.T, w *world, id catalog.VolumeID, p [2]*process) {
 		before, holders := rowOf(t, w, id), holdersOf(t, w, id)
@@ -149,52 +167,6 @@ func TestAdoptionNeverGivesUpOnRetiredHolders(t *testing.T) {
 		require.Equal(t, before.Epoch, rowOf(t, w, id).Epoch)
 		require.Equal(t, holders, holdersOf(t, w, id))
 	})
-}
-
-// A client reads without a quorum, and sends nothing after the cluster is recovered.
-func TestIdleReaderGetsAnOwnerAfterARecovery(t *testing.T) {
-	for name, c := range map[string]struct {
-		retired  int
-		detaches bool
-		served   bool
-	}{
-		"one replica is left":       {retired: 2, served: true},
-		"no replica is left":        {retired: 3},
-		"the others are still down": {retired: 0},
-		"the client has detached":   {retired: 2, detaches: true},
-	} {
-		t.Run(name, func(t *testing.T) {
-			withListedVolume(t, func(t *testing.T, w *world, id catalog.VolumeID, p [2]*process) {
-				d := open(t, p[1], id)
-				defer d.Close()
-				require.NoError(t, d.Flush(t.Context()))
-				before, holders := rowOf(t, w, id), holdersOf(t, w, id)
-				w.readOnly.Store(true)
-				p[0].kill()
-				w.lose(holders[0])
-				w.lose(holders[1])
-				requireNumber(t, d, 0, 1)
-				time.Sleep(10 * time.Second)
-
-				if c.detaches {
-					d.Close()
-				}
-				for _, holder := range holders[:c.retired] {
-					w.journals.Wipe(holder)
-				}
-				w.readOnly.Store(false)
-				time.Sleep(time.Minute)
-				if !c.served {
-					require.Equal(t, before.Epoch, rowOf(t, w, id).Epoch)
-					return
-				}
-				require.Equal(t, p[1].self, rowOf(t, w, id).Owner)
-				require.NotContains(t, holdersOf(t, w, id), holders[0])
-				w.journals.Kill(holders[2])
-				requireNumber(t, d, 0, 1)
-			})
-		})
-	}
 }
 
 // An owner of release 0.2.0 does not know that a holder is lost.

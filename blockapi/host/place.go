@@ -60,7 +60,7 @@ type site struct {
 // task finds the volume or gives it up. Requests wait for its end.
 type task struct {
 	done    chan struct{}
-	refused chan struct{} // closed when a claim has found no quorum
+	refused chan struct{} // under place.mu: closed and replaced whenever a claim finds no quorum
 	err     error         // why requests that waited must fail
 	waiting int           // under place.mu
 	busy    bool          // under place.mu: the volume is being opened or closed here
@@ -154,7 +154,7 @@ func (p *place) findFor(ctx context.Context, q *request) (*site, error) {
 		}
 		var refused <-chan struct{}
 		if optional {
-			refused = t.refused
+			refused = p.nextRefusal(t)
 		}
 		select {
 		case <-t.done:

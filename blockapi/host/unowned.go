@@ -46,13 +46,19 @@ func (u *unowned) close(only *volume.Unowned) {
 	}
 }
 
-// reaches reports whether there is a reader, and [volume.Unowned.Reach] succeeds.
-func (u *unowned) reaches(ctx context.Context) bool {
+func (u *unowned) isOpen() bool {
 	u.mu.RLock()
 	defer u.mu.RUnlock()
-	ctx, cancel := context.WithTimeout(ctx, reachTimeout)
-	defer cancel()
-	return u.reader != nil && u.reader.Reach(ctx) == nil
+	return u.reader != nil
+}
+
+// awaitsOwner reports whether the volume was last read here without an owner, and a client is
+// still connected.
+func (p *place) awaitsOwner() bool {
+	p.mu.Lock()
+	connected := len(p.mu.clients) > 0
+	p.mu.Unlock()
+	return connected && p.unowned.isOpen()
 }
 
 // mayGoUnowned reports whether a request can be answered without an owner. Bytes that were
@@ -83,10 +89,7 @@ func (p *place) readUnowned(ctx context.Context, q *request) error {
 
 func (p *place) openUnowned(ctx context.Context) (err error) {
 	u := &p.unowned
-	u.mu.RLock()
-	open := u.reader != nil
-	u.mu.RUnlock()
-	if open {
+	if u.isOpen() {
 		return nil
 	}
 	u.mu.Lock()
@@ -180,10 +183,17 @@ func (p *place) noteClaim(t *task, found *site, err error) {
 		p.host.start(func() { p.unowned.close(nil) })
 	case store.NoQuorum(err):
 		p.unowned.refused.Store(new(time.Now()))
-		select {
-		case <-t.refused:
-		default:
-			close(t.refused)
-		}
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		close(t.refused)
+		t.refused = make(chan struct{})
 	}
+}
+
+// nextRefusal returns a channel that is closed when the next claim of a task finds no quorum. Earlier
+// ones do not count: a claim may have succeeded since, and a read would fence its recovery.
+func (p *place) nextRefusal(t *task) <-chan struct{} {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return t.refused
 }

@@ -45,29 +45,14 @@ func (u *Unowned) open(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	r, err := u.peek(ctx)
+	r, err := wal.Peek(ctx, &wal.Config{
+		Journals: v.cfg.Journals, Family: v.family, Branch: v.branch, Epoch: u.row.Volume.Epoch + 1, Key: v.pages.Key,
+	}, u.row)
 	if err != nil {
 		return err
 	}
 	v.flush.done = u.row.Volume.Flushed
 	return replayError(v.replay(ctx, r, nil))
-}
-
-func (u *Unowned) peek(ctx context.Context) (*wal.Recovered, error) {
-	v := u.v
-	return wal.Peek(ctx, &wal.Config{
-		Journals: v.cfg.Journals, Family: v.family, Branch: v.branch, Epoch: u.row.Volume.Epoch + 1, Key: v.pages.Key,
-	}, u.row)
-}
-
-// Reach returns nil if the volume is unchanged, and the journal replicas that respond still have
-// every write that a flush or FUA covered.
-func (u *Unowned) Reach(ctx context.Context) error {
-	if err := u.Check(ctx); err != nil {
-		return err
-	}
-	_, err := u.peek(ctx)
-	return err
 }
 
 // Info returns the volume's row, for which every successful read is current.
@@ -101,6 +86,12 @@ func (u *Unowned) Check(ctx context.Context) error {
 func (u *Unowned) Close() {
 	u.v.cancel()
 	u.v.dropLayers()
+}
+
+// ReachFlushed returns nil if the journal replicas that respond have every write that a flush or FUA
+// covered. The owner in the row does not notice.
+func ReachFlushed(ctx context.Context, cfg Config, family store.NS, b machine.Branch, row *machine.Takeover) error {
+	return wal.ReachCertain(ctx, &wal.Config{Journals: cfg.Journals, Family: family, Branch: b, Epoch: row.Volume.Epoch}, row)
 }
 
 // yieldIfReadOnly gives the volume up if its journal is out of reach and its rows can be read but

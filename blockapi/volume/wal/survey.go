@@ -46,7 +46,21 @@ func newSurvey(cfg *Config, t *machine.Takeover) *survey {
 // Reach returns without an error if the log could be recovered now. With the epoch of its
 // owner it takes nothing from that one.
 func Reach(ctx context.Context, cfg *Config, t *machine.Takeover) error {
-	err := newSurvey(cfg, t).run(ctx)
+	return reach(ctx, cfg, t, false)
+}
+
+// ReachCertain is like [Reach], but needs only the holders that have every certain record.
+func ReachCertain(ctx context.Context, cfg *Config, t *machine.Takeover) error {
+	return reach(ctx, cfg, t, true)
+}
+
+func reach(ctx context.Context, cfg *Config, t *machine.Takeover, peeking bool) error {
+	ask := func(cfg *Config) error {
+		s := newSurvey(cfg, t)
+		s.peeking = peeking
+		return s.run(ctx)
+	}
+	err := ask(cfg)
 	if store.ReasonOf(err) != machine.ReasonEpoch {
 		return err
 	}
@@ -54,7 +68,7 @@ func Reach(ctx context.Context, cfg *Config, t *machine.Takeover) error {
 	// epoch takes nothing from one.
 	next := *cfg
 	next.Epoch++
-	return newSurvey(&next, t).run(ctx)
+	return ask(&next)
 }
 
 type reply struct {
