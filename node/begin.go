@@ -101,9 +101,7 @@ func (n *Node) openClients(writer uint32) {
 		Interval: n.cfg.ScrubInterval, Local: n.disks.data, Remote: remote, Blobs: n.blobs, Root: n.root,
 		Filler: n.filler, Rows: n.rows, Logger: n.log, Journals: n.disks.holders, Logs: n.logs, Needs: n.segmentNeeds,
 		Host: n.host, Groups: n.Groups, Clock: n.opts.Clock,
-		Scan: func(ctx context.Context, ref func(store.NS, string, store.BlobID), debt func(meta.Debt)) error {
-			return n.Backups().EachRefAndDebt(ctx, ref, debt)
-		},
+		Refs: func(ctx context.Context, v meta.RefVisitor) error { return n.Backups().VisitRefs(ctx, v) },
 	})
 	n.scrubber.Serve(n.fabric)
 	n.onClose(func() error { n.scrubber.Close(); return nil })

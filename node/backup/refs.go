@@ -11,21 +11,35 @@ import (
 // EachRef calls visit for every blob reference in the metadata, with the namespace of its row
 // and a description of the row. A member of a pack is given as that pack. Each group is read from a snapshot taken after the call began.
 func (c Cluster) EachRef(ctx context.Context, visit func(ns store.NS, what string, blob store.BlobID)) error {
-	return c.EachRefAndDebt(ctx, visit, nil)
+	return c.VisitRefs(ctx, meta.RefVisitor{Ref: visit})
 }
 
-// EachRefAndDebt is [Cluster.EachRef], and calls owed for every debt in the same snapshots.
-func (c Cluster) EachRefAndDebt(ctx context.Context, visit func(store.NS, string, store.BlobID), owed func(meta.Debt)) error {
-	return c.scanRows(ctx, meta.Scan{OnDebt: owed}, func(rows []*pb.Row, _, _ int) error {
+// VisitRefs is [Cluster.EachRef] for a caller that also needs the debts.
+func (c Cluster) VisitRefs(ctx context.Context, v meta.RefVisitor) error {
+	var debts []meta.Debt // of the current page, to follow its references
+	scan := meta.Scan{}
+	if v.Debt != nil {
+		scan.OnDebt = func(d meta.Debt) { debts = append(debts, d) }
+	}
+	ended := 0
+	return c.scanRows(ctx, scan, func(rows []*pb.Row, done, _ int) error {
 		for _, row := range rows {
 			ns, what, refs, err := meta.RefsOfRow(c.Machines, row.Key, row.Value)
 			if err != nil {
 				return err
 			}
 			for _, ref := range refs {
-				visit(ns, what, ref.Blob.Stored())
+				v.Ref(ns, what, ref.Blob.Stored())
 			}
 		}
-		return nil
+		for _, d := range debts {
+			v.Debt(d)
+		}
+		debts = debts[:0]
+		if done == ended || v.EndGroup == nil {
+			return nil
+		}
+		ended = done
+		return v.EndGroup()
 	})
 }

@@ -76,3 +76,11 @@ func (s *Scan) Covers(want *pb.RangeRow) bool {
 		}
 	}
 }
+
+// RefVisitor receives what a scan finds about blobs. For each metadata group it gets the references,
+// then the debts of the same snapshot, and then the end. Only Ref is required.
+type RefVisitor struct {
+	Ref      func(ns store.NS, what string, blob store.BlobID)
+	Debt     func(Debt)
+	EndGroup func() error
+}

@@ -1,7 +1,6 @@
 package scrub
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -11,68 +10,79 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// ScanFunc reports every blob reference and every debt in the metadata. Those of one metadata group
-// are from one snapshot, taken after the call began.
-type ScanFunc func(ctx context.Context, ref func(store.NS, string, store.BlobID), debt func(meta.Debt)) error
-
 // compareWithMetadata marks the shards that the disk lacks of the groups' referenced blobs, unless
 // they are owed. It reads all metadata, and so is only for groups without another holder to compare with.
 func (c *comparer) compareWithMetadata(ctx context.Context, groups map[placement.PGID]*placement.PG) error {
 	defer c.cfg.Filler.Mend()
-	missing, scanErr := c.findMissing(ctx, groups)
-	for _, id := range missing {
-		pg := groups[placement.PGID(id.Blob.PG())]
-		if !c.isCurrent(pg) {
-			return errGroupChanged
-		}
-		if err := c.markReferenced(ctx, id); err != nil {
-			return err
-		}
-	}
-	return scanErr
-}
-
-// findMissing returns the shards to mark. If it fails, it returns those that it has found so far.
-func (c *comparer) findMissing(ctx context.Context, groups map[placement.PGID]*placement.PG) (missing []disk.ShardID, _ error) {
+	x := metadataComparison{comparer: c, alone: groups, absent: map[store.BlobID]disk.ShardID{}}
 	var failed error
-	ref := func(_ store.NS, _ string, blob store.BlobID) {
-		pg := groups[placement.PGID(blob.PG())]
-		if pg == nil || failed != nil {
-			return
-		}
-		if !c.isCurrent(pg) {
-			failed = errGroupChanged
-			return
-		}
-		id := disk.ShardID{Blob: blob, Index: pg.Encoding.Index(slices.Index(pg.Holders, c.id))}
-		states, err := c.disk.Has(ctx, []disk.ShardID{id})
-		if err == nil && states[0] != disk.Present && states[0] != disk.Bad {
-			missing = append(missing, id)
-		}
-		failed = err
-	}
-	owed := map[store.BlobID]bool{}
-	debt := func(d meta.Debt) {
-		pg := groups[placement.PGID(d.Blob.PG())]
-		if pg != nil && d.Missing&(1<<slices.Index(pg.Holders, c.id)) != 0 {
-			owed[d.Blob] = true
-		}
-	}
-	err := c.cfg.Scan(ctx, ref, debt)
-	return slices.DeleteFunc(missing, func(id disk.ShardID) bool { return owed[id.Blob] }), cmp.Or(err, failed)
+	return c.cfg.Refs(ctx, meta.RefVisitor{
+		Ref: func(_ store.NS, _ string, blob store.BlobID) {
+			if failed == nil {
+				failed = x.check(ctx, blob)
+			}
+		},
+		Debt: x.skipIfOwed,
+		EndGroup: func() error {
+			if failed != nil {
+				return failed
+			}
+			return x.markAbsent()
+		},
+	})
 }
 
-// markReferenced marks a shard of a referenced blob if the disk lacks it. A tombstone is overruled:
-// it is from a deletion that a restore or recovery has discarded.
-func (c *comparer) markReferenced(ctx context.Context, id disk.ShardID) error {
-	states, err := c.disk.Has(ctx, []disk.ShardID{id})
-	if err != nil || states[0] == disk.Present {
+// metadataComparison is the state of [comparer.compareWithMetadata].
+type metadataComparison struct {
+	*comparer
+	alone  map[placement.PGID]*placement.PG
+	absent map[store.BlobID]disk.ShardID // of the current metadata group, whose debts come last
+}
+
+// check looks for the shard of a referenced blob. A tombstone is overruled: it is from a deletion
+// that a restore or recovery has discarded.
+func (x *metadataComparison) check(ctx context.Context, blob store.BlobID) error {
+	pg := x.alone[placement.PGID(blob.PG())]
+	if pg == nil {
+		return nil
+	}
+	if !x.isCurrent(pg) {
+		return errGroupChanged
+	}
+	id := disk.ShardID{Blob: blob, Index: pg.Encoding.Index(slices.Index(pg.Holders, x.id))}
+	states, err := x.disk.Has(ctx, []disk.ShardID{id})
+	if err != nil {
 		return err
 	}
-	if states[0] == disk.Deleted {
-		if err := c.disk.DropTombstone(ctx, id.Blob); err != nil {
+	switch states[0] {
+	case disk.Absent:
+		x.absent[blob] = id
+	case disk.Deleted:
+		if err := x.disk.DropTombstone(ctx, blob); err != nil {
+			return err
+		}
+		return x.disk.MarkMissing(id)
+	}
+	return nil
+}
+
+// skipIfOwed leaves a shard to the repair of debts: the disk has missed its write, not lost it.
+func (x *metadataComparison) skipIfOwed(d meta.Debt) {
+	pg := x.alone[placement.PGID(d.Blob.PG())]
+	if pg != nil && d.Missing&(1<<slices.Index(pg.Holders, x.id)) != 0 {
+		delete(x.absent, d.Blob)
+	}
+}
+
+func (x *metadataComparison) markAbsent() error {
+	for blob, id := range x.absent {
+		if !x.isCurrent(x.alone[placement.PGID(blob.PG())]) {
+			return errGroupChanged
+		}
+		if err := x.disk.MarkMissing(id); err != nil {
 			return err
 		}
 	}
-	return c.disk.MarkMissing(id)
+	clear(x.absent)
+	return nil
 }

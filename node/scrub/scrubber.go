@@ -31,7 +31,7 @@ type Config struct {
 	Root     *root.Client
 	Filler   *fill.Filler
 	Rows     *meta.Client
-	Scan     ScanFunc
+	Refs     func(context.Context, meta.RefVisitor) error // scans all metadata
 	Logger   *slog.Logger
 
 	Journals *journal.Server // of the node's disks
