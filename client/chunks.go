@@ -1,6 +1,7 @@
 package client
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -59,7 +60,7 @@ func (c *Client) StartSnapshotUpload(ctx context.Context, req SnapshotUploadRequ
 // [ChunkSize] bytes long. The call is safe to repeat.
 func (c *Client) WriteSnapshotChunk(ctx context.Context, id string, chunk int, p []byte) error {
 	r := chunkRequest(http.MethodPut, id, chunk, p)
-	r.body = p
+	r.body = bytes.Clone(p) // net/http may still read it after a failed request has returned
 	r.header.Set(checksumHeader, checksum(p))
 	return c.exec(ctx, r)
 }
