@@ -69,9 +69,10 @@ func (h *Host) watchOwners() {
 		if handled || time.Now().Before(next) {
 			continue
 		}
+		opening := h.opensAny(now.abandoned) // adoptAll skips an opening, which may yet fail
 		switch err := h.adoptAll(h.life, now); {
 		case err == nil:
-			handled = !h.opensAny(now.abandoned) // such an opening may yet fail
+			handled = !opening && !h.opensAny(now.abandoned)
 			next = time.Now().Add(backoff.Next())
 		case errors.Is(err, errJournalsKept):
 			next = time.Now().Add(watchEvery)
@@ -216,7 +217,7 @@ func (h *Host) mayAdopt(ctx context.Context, id catalog.VolumeID, row *machine.T
 	ctx, cancel := context.WithTimeout(ctx, reachTimeout)
 	defer cancel()
 	var err error
-	if awaited && h.hasRetiredHolder(row.Segments) {
+	if awaited {
 		err = volume.ReachFlushed(ctx, h.volumes, id.Family, id.Branch, row)
 	} else {
 		err = volume.Reach(ctx, h.volumes, id.Family, id.Branch, row.Volume.Epoch)
@@ -225,12 +226,6 @@ func (h *Host) mayAdopt(ctx context.Context, id catalog.VolumeID, row *machine.T
 		return fmt.Errorf("reach the journal of %s: %w", id, err)
 	}
 	return nil
-}
-
-func (h *Host) hasRetiredHolder(segments machine.Segments) bool {
-	listed := h.cfg.Journals.Holders()
-	retired := func(holder uint32) bool { return !slices.Contains(listed, holder) }
-	return slices.ContainsFunc(segments, func(s machine.Segment) bool { return slices.ContainsFunc(s.Holders, retired) })
 }
 
 func (h *Host) listsLogs(holder uint32) bool {

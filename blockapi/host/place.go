@@ -60,7 +60,7 @@ type site struct {
 // task finds the volume or gives it up. Requests wait for its end.
 type task struct {
 	done    chan struct{}
-	refused chan struct{} // under place.mu: closed and replaced whenever a claim finds no quorum
+	refused chan struct{} // under place.mu: closed when a claim has found no quorum; see forgetRefusal
 	err     error         // why requests that waited must fail
 	waiting int           // under place.mu
 	busy    bool          // under place.mu: the volume is being opened or closed here
@@ -154,7 +154,9 @@ func (p *place) findFor(ctx context.Context, q *request) (*site, error) {
 		}
 		var refused <-chan struct{}
 		if optional {
-			refused = p.nextRefusal(t)
+			p.mu.Lock()
+			refused = t.refused
+			p.mu.Unlock()
 		}
 		select {
 		case <-t.done:

@@ -95,11 +95,12 @@ func (p *place) takeOver(ctx context.Context, t *task, seen *machine.Volume, sil
 	if row.Volume.Epoch != seen.Epoch || row.Volume.Owner != seen.Owner {
 		return nil, store.Errorf(store.KindUnavailable, "take volume over", "%s was quicker", row.Volume.Owner)
 	}
-	if silent {
+	p.host.log.Warn("taking a volume over", "volume", p.id, "from", seen.Owner, "silent", silent)
+	s, err := p.open(ctx, t, row, true)
+	if silent && !store.NoQuorum(err) { // without a quorum nothing was taken, and reads wait for each attempt
 		p.silence.acted()
 	}
-	p.host.log.Warn("taking a volume over", "volume", p.id, "from", seen.Owner, "silent", silent)
-	return p.open(ctx, t, row, true)
+	return s, err
 }
 
 // open makes this process the owner of a volume whose row was just read.

@@ -81,7 +81,7 @@ func (p *place) readUnowned(ctx context.Context, q *request) error {
 	}
 	u.mu.RUnlock()
 	if r != nil && err == volume.ErrOutdated {
-		u.refused.Store(nil)
+		p.forgetRefusal()
 		u.close(r)
 	}
 	return err
@@ -185,15 +185,28 @@ func (p *place) noteClaim(t *task, found *site, err error) {
 		p.unowned.refused.Store(new(time.Now()))
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		close(t.refused)
+		if !t.wasRefusedLocked() {
+			close(t.refused)
+		}
+	}
+}
+
+// forgetRefusal makes reads wait for the next claim, because the volume's row has changed. A claim
+// may have succeeded, and each new reader would fence its recovery.
+func (p *place) forgetRefusal() {
+	p.unowned.refused.Store(nil)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if t := p.mu.task; t != nil && t.wasRefusedLocked() {
 		t.refused = make(chan struct{})
 	}
 }
 
-// nextRefusal returns a channel that is closed when the next claim of a task finds no quorum. Earlier
-// ones do not count: a claim may have succeeded since, and a read would fence its recovery.
-func (p *place) nextRefusal(t *task) <-chan struct{} {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return t.refused
+func (t *task) wasRefusedLocked() bool {
+	select {
+	case <-t.refused:
+		return true
+	default:
+		return false
+	}
 }

@@ -1,6 +1,7 @@
 package host
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -49,6 +50,7 @@ func TestIdleReaderGetsAnOwnerAfterARecovery(t *testing.T) {
 		"one replica is left":       {retired: 2, served: true},
 		"the row has changed":       {retired: 2, released: true, served: true},
 		"no replica is left":        {retired: 3},
+		"one is still down":         {retired: 1},
 		"the others are still down": {retired: 0},
 		"the client has detached":   {retired: 2, detaches: true},
 	} {
@@ -84,7 +86,7 @@ func TestIdleReaderGetsAnOwnerAfterARecovery(t *testing.T) {
 	}
 }
 
-// A read without an owner fences the journal, so none may begin while its recovery goes on.
+// A read without an owner fences the journal, so reads wait once they have seen a claim succeed.
 func TestReadsDoNotKeepAVolumeFromItsRecovery(t *testing.T) {
 	withListedVolume(t, func(t *testing.T, w *world, id catalog.VolumeID, p [2]*process) {
 		d, holders := readWithoutQuorum(t, w, id, p)
@@ -102,4 +104,27 @@ func TestReadsDoNotKeepAVolumeFromItsRecovery(t *testing.T) {
 		require.Len(t, written, 1, "the write still waits")
 		require.NoError(t, <-written)
 	})
+}
+
+// The owner's machine is off, so calls to it time out.
+func TestReadsWithoutAQuorumDoNotSlowDown(t *testing.T) {
+	for name, writes := range map[string]bool{"alone": false, "beside a blocked write": true} {
+		t.Run(name, func(t *testing.T) {
+			withListedVolume(t, func(t *testing.T, w *world, id catalog.VolumeID, p [2]*process) {
+				d, _ := readWithoutQuorum(t, w, id, p)
+				defer d.Close()
+				ctx, cancel := context.WithCancel(t.Context())
+				defer cancel()
+				if writes {
+					go stamp(ctx, d, 1000, 2)
+				}
+				for range 120 {
+					began := time.Now()
+					requireNumber(t, d, 0, 1)
+					require.Less(t, time.Since(began), 2*patience+time.Second)
+					time.Sleep(time.Second)
+				}
+			})
+		})
+	}
 }

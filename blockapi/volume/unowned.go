@@ -88,8 +88,8 @@ func (u *Unowned) Close() {
 	u.v.dropLayers()
 }
 
-// ReachFlushed returns nil if the journal replicas that respond have every write that a flush or FUA
-// covered. The owner in the row does not notice.
+// ReachFlushed is like [Reach], but does without retired journal replicas if the others have every
+// write that a flush or FUA covered.
 func ReachFlushed(ctx context.Context, cfg Config, family store.NS, b machine.Branch, row *machine.Takeover) error {
 	return wal.ReachCertain(ctx, &wal.Config{Journals: cfg.Journals, Family: family, Branch: b, Epoch: row.Volume.Epoch}, row)
 }

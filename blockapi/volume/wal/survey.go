@@ -46,20 +46,27 @@ func newSurvey(cfg *Config, t *machine.Takeover) *survey {
 // Reach returns without an error if the log could be recovered now. With the epoch of its
 // owner it takes nothing from that one.
 func Reach(ctx context.Context, cfg *Config, t *machine.Takeover) error {
-	return reach(ctx, cfg, t, false)
+	return pastReaders(cfg, func(cfg *Config) error { return newSurvey(cfg, t).run(ctx) })
 }
 
-// ReachCertain is like [Reach], but needs only the holders that have every certain record.
+// ReachCertain is like [Reach], but does not wait for retired holders if the others have every
+// certain record.
 func ReachCertain(ctx context.Context, cfg *Config, t *machine.Takeover) error {
-	return reach(ctx, cfg, t, true)
+	return pastReaders(cfg, func(cfg *Config) error {
+		s := newSurvey(cfg, t)
+		s.retire()
+		if err := s.run(ctx); err != nil {
+			return err
+		}
+		if slices.ContainsFunc(s.segments, func(x machine.Segment) bool { return !s.showsCertain(&x) }) {
+			return store.Errorf(store.KindUnavailable, "recover journal", "the journal replicas of %v that are left lack flushed writes", cfg.Branch)
+		}
+		return nil
+	})
 }
 
-func reach(ctx context.Context, cfg *Config, t *machine.Takeover, peeking bool) error {
-	ask := func(cfg *Config) error {
-		s := newSurvey(cfg, t)
-		s.peeking = peeking
-		return s.run(ctx)
-	}
+// pastReaders asks with the epoch of cfg, and with the next one if that is fenced.
+func pastReaders(cfg *Config, ask func(*Config) error) error {
 	err := ask(cfg)
 	if store.ReasonOf(err) != machine.ReasonEpoch {
 		return err
