@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -16,6 +16,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
+	"golang.org/x/sys/unix"
 
 	"github.com/cairn-storage/cairn/chaos/testproc"
 	"github.com/cairn-storage/cairn/chaos/workload"
@@ -153,7 +154,7 @@ func (s *sandbox) requireNFS(t *testing.T, address string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
-	session, err := nfsclient.Connect(ctx, nfsclient.Config{Host: address, Dial: func(context.Context) (net.Conn, error) { return s.dial(t, address) }})
+	session, err := nfsclient.Connect(ctx, nfsclient.Config{Host: address, Dial: func(ctx context.Context) (net.Conn, error) { return s.dial(ctx, address) }})
 	require.NoError(t, err)
 	root, err := session.Mount(ctx, "home")
 	require.NoError(t, err)
@@ -163,15 +164,24 @@ func (s *sandbox) requireNFS(t *testing.T, address string) {
 	require.Equal(t, address, string(text))
 }
 
-// dial connects to a host:port in the sandbox's network, through a relay that ends with the test.
-func (s *sandbox) dial(t *testing.T, address string) (net.Conn, error) {
-	host, port, _ := net.SplitHostPort(address)
-	near, far := net.Pipe()
-	relay := exec.CommandContext(t.Context(), "nsenter", "--target", s.pid, "--net", "busybox", "nc", host, port)
-	relay.Stdin, relay.Stdout = far, far
-	t.Cleanup(func() {
-		_ = far.Close()
-		_ = relay.Wait()
+// dial connects to an ip:port from the sandbox's network namespace.
+func (s *sandbox) dial(ctx context.Context, address string) (net.Conn, error) {
+	namespace, err := os.Open("/proc/" + s.pid + "/ns/net")
+	if err != nil {
+		return nil, err
+	}
+	defer namespace.Close()
+
+	var conn net.Conn
+	var thread errgroup.Group
+	thread.Go(func() (err error) {
+		runtime.LockOSThread() // never unlocked, so no other goroutine runs in the namespace
+		if err := unix.Setns(int(namespace.Fd()), unix.CLONE_NEWNET); err != nil {
+			return os.NewSyscallError("setns", err)
+		}
+		conn, err = new(net.Dialer).DialContext(ctx, "tcp", address)
+		return err
 	})
-	return near, relay.Start()
+	err = thread.Wait()
+	return conn, err
 }
