@@ -26,6 +26,15 @@ type measured struct {
 
 func newAcks() *acks { return &acks{last: map[string]time.Time{}} }
 
+// expect starts the first gap of each name, so that one that is never acknowledged is noticed.
+func (a *acks) expect(names ...string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, name := range names {
+		a.last[name] = time.Now()
+	}
+}
+
 // add notes the acknowledgement of a write that was begun at began.
 func (a *acks) add(bucket string, began time.Time) {
 	a.mu.Lock()

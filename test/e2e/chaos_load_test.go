@@ -64,7 +64,10 @@ func newLoad(client *balanced, seed uint64, space rate.Limit, interval time.Dura
 }
 
 // run lets the workers work until ctx ends; what they have begun they finish.
-func (l *load) run(ctx context.Context) { l.workers.Run(ctx, l.seed) }
+func (l *load) run(ctx context.Context) {
+	l.acks.expect(chaosBuckets...)
+	l.workers.Run(ctx, l.seed)
+}
 
 // adapt gives most writes a new key. Other operations prefer recent keys, so that data that was
 // written during a fault is also read during it.

@@ -63,6 +63,7 @@ func (l *fileLoad) add(name string, step func() error) { l.jobs = append(l.jobs,
 func (l *fileLoad) run(ctx context.Context) {
 	var running sync.WaitGroup
 	for _, j := range l.jobs {
+		l.acks.expect(j.name)
 		running.Go(func() {
 			for ctx.Err() == nil {
 				began := time.Now()

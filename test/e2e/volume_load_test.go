@@ -80,6 +80,7 @@ func blockOwner(block int) int {
 
 // run exercises the volume until ctx ends or something is wrong.
 func (l *volumeLoad) run(ctx context.Context) {
+	l.acks.expect("volume")
 	var wg sync.WaitGroup
 	for _, w := range l.writers {
 		wg.Go(func() {
