@@ -1,12 +1,15 @@
 package root
 
 import (
+	"encoding/binary"
 	"maps"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/cairn-storage/cairn/node/raftgroup"
 	pb "github.com/cairn-storage/cairn/proto"
 )
 
@@ -20,6 +23,28 @@ func TestFeedKeepsOnlyTheLastChangeOfARow(t *testing.T) {
 	require.True(t, ok)
 	require.Len(t, rows, 1)
 	require.EqualValues(t, 400, now)
+}
+
+// A watcher may have rows of entries that a recovery lost. No change in the feed deletes those.
+func TestWatcherOfAnEarlierGenerationReadsAllRows(t *testing.T) {
+	f := &fsm{feed: newFeed()}
+	commit := func(epoch uint64) {
+		f.Committed(0, 0, slices.Values([]raftgroup.Change{
+			{Key: keyCluster, Value: []byte("row")},
+			{Key: keyEpoch, Value: binary.BigEndian.AppendUint64(nil, epoch)},
+		}))
+	}
+	const kept, lost, recovered = 5, 9, 1<<epochBits + 1
+	commit(kept)
+	commit(recovered)
+	commit(recovered + 1)
+
+	_, _, ok, _ := f.feed.since(lost)
+	require.False(t, ok, "the changes alone would leave the lost rows in the view")
+
+	rows, _, ok, _ := f.feed.since(recovered)
+	require.True(t, ok)
+	require.Len(t, rows, 1)
 }
 
 // From any epoch, a watcher either reaches the present rows or is told to read them all.
