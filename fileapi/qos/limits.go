@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/internal/parallel"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -15,7 +16,7 @@ type Limits struct {
 	files   *catalog.Catalog
 	life    context.Context
 	end     context.CancelFunc
-	running sync.WaitGroup
+	running parallel.Group
 
 	mu sync.Mutex
 	by map[store.NS]*limiter // of all that were used here

@@ -1,5 +1,5 @@
-// Package parallel calls a function for every element of a slice concurrently. All calls have
-// ended when a function of this package returns.
+// Package parallel runs calls concurrently and waits for them. [Do], [Map] and [All] call a function
+// for every element of a slice, and return when all calls have ended.
 package parallel
 
 import (

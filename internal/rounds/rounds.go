@@ -7,6 +7,7 @@ import (
 	"context"
 	"sync"
 
+	"github.com/cairn-storage/cairn/internal/parallel"
 	"github.com/cairn-storage/cairn/internal/stack"
 )
 
@@ -17,7 +18,7 @@ type Rounds struct {
 	mu      sync.Mutex
 	next    *round // gathers callers; nil: there are none
 	running bool
-	done    sync.WaitGroup
+	done    parallel.Group
 }
 
 type round struct {

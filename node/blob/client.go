@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/arena"
 	"github.com/cairn-storage/cairn/internal/killpoint"
+	"github.com/cairn-storage/cairn/internal/parallel"
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/root"
@@ -84,7 +84,7 @@ type Client struct {
 	latencies latencies
 
 	// running are shard writes that outlive their Put.
-	running sync.WaitGroup
+	running parallel.Group
 	reads   readers
 	stop    context.CancelFunc
 	life    context.Context

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/parallel"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/meta"
 	"github.com/cairn-storage/cairn/node/root"
@@ -29,7 +30,7 @@ type Dispatcher struct {
 	rows    *meta.Client
 	lessor  lessor
 	stop    context.CancelFunc
-	running sync.WaitGroup
+	running parallel.Group
 
 	mu       sync.Mutex // is taken before the view's lock
 	workers  assign.Table

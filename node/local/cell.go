@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -43,7 +42,7 @@ type Cell struct {
 
 	closing context.Context // ends when Close begins
 	close   context.CancelFunc
-	running sync.WaitGroup // what kills members that failed
+	running parallel.Group // what kills members that failed
 }
 
 // Open starts all nodes of the cell in cfg.Dir, making what is not there yet. A

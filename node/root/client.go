@@ -4,11 +4,11 @@ import (
 	"context"
 	"log/slog"
 	"slices"
-	"sync"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cairn-storage/cairn/internal/parallel"
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/leader"
@@ -36,7 +36,7 @@ type Client struct {
 
 	life   context.Context // until Close
 	cancel context.CancelFunc
-	done   sync.WaitGroup
+	done   parallel.Group
 }
 
 // ClientConfig says how a node reaches the root.

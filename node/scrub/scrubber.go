@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/parallel"
 	"github.com/cairn-storage/cairn/node/blob"
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/fabric"
@@ -51,7 +52,7 @@ type Scrubber struct {
 	disks  map[placement.DiskID]jobs
 	life   context.Context
 	cancel context.CancelFunc
-	done   sync.WaitGroup
+	done   parallel.Group
 }
 
 type jobs struct {

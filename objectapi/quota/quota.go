@@ -23,6 +23,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/parallel"
 	"github.com/cairn-storage/cairn/objectapi/usage"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -45,7 +46,7 @@ type Keeper struct {
 	measure Measure
 	life    context.Context
 	end     context.CancelFunc
-	running sync.WaitGroup
+	running parallel.Group
 
 	mu      sync.Mutex // guards the ledgers too
 	ledgers map[string]*ledger

@@ -2,7 +2,6 @@ package s3api
 
 import (
 	"context"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/cairn-storage/cairn/account/audit"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/iam/sigv4"
+	"github.com/cairn-storage/cairn/internal/parallel"
 	"github.com/cairn-storage/cairn/objectapi/accesslog"
 	"github.com/cairn-storage/cairn/objectapi/batch"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
@@ -81,7 +81,7 @@ type Gateway struct {
 	batch      *batch.Worker
 	drains     chan drain
 	stop       context.CancelFunc
-	running    sync.WaitGroup
+	running    parallel.Group
 }
 
 // New returns a gateway. Call Close when no more requests come.
@@ -137,7 +137,7 @@ func New(cfg Config) (*Gateway, error) {
 	g.startLifecycle(&cfg)
 	g.jobs.Scheduler.Add(g.sweepJob(), g.deletionJob())
 	g.startCopiers(&cfg)
-	g.running.Add(1)
+	g.running.Begin()
 	go g.runDrains(ctx)
 	return g, nil
 }

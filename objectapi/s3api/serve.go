@@ -24,7 +24,7 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		// and then waits a minute for more.
 		w.WriteHeader(http.StatusContinue)
 	}
-	g.running.Add(1)
+	g.running.Begin()
 	defer g.running.Done()
 	if g.handle(w, r) != nil {
 		panic(http.ErrAbortHandler)
