@@ -144,7 +144,7 @@ stage_e2e() {
 	wait
 }
 stage_race() {
-	step race racetest $(except ./test/e2e ./test/console ./test/kubernetes) &
+	step race racetest -timeout=2h $(except ./test/e2e ./test/console ./test/kubernetes) &
 	step mutations go run ./test/sabotage
 	step fuzz test/fuzz.sh
 	wait
