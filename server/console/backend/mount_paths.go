@@ -104,15 +104,32 @@ func (m *Mount) List(ctx context.Context, dir Name, visit func(Name) error) erro
 			return about(dir.Path, err)
 		}
 		for _, e := range page.List {
-			if err := visit(Name{e.Attr, path.Join(dir.Path, e.Name), dir.Attr}); err != nil {
+			after = e.Cookie
+			at := path.Join(dir.Path, e.Name)
+			attr, err := m.attrOf(ctx, e)
+			if store.ReasonOf(err) == machine.ReasonStale { // removed since it was listed
+				continue
+			}
+			if err != nil {
+				return about(at, err)
+			}
+			if err := visit(Name{attr, at, dir.Attr}); err != nil {
 				return err
 			}
-			after = e.Cookie
 		}
 		if page.End {
 			return nil
 		}
 	}
+}
+
+// attrOf returns the attributes of an entry. A listing omits them while another mount has a write
+// delegation for the inode; asking for them recalls it.
+func (m *Mount) attrOf(ctx context.Context, e machine.Entry) (*machine.Attr, error) {
+	if e.Attr != nil {
+		return e.Attr, nil
+	}
+	return m.Attr(ctx, e.Ino)
 }
 
 // Walk calls visit for a name and all below it, directories before their entries.

@@ -15,11 +15,15 @@ import (
 	"github.com/cairn-storage/cairn/store/memstore"
 )
 
-func newMount(t *testing.T) *Mount {
+func newFilesystem(t *testing.T) mount.Config {
 	mem := memstore.New(fsm.New())
 	home, _, err := catalog.New(mem, slog.Default()).Create(t.Context(), "home", "alice", &catalog.Settings{})
 	require.NoError(t, err)
-	fs, err := mount.Open(t.Context(), mount.Config{Store: mem, FS: home.NS, Lease: 10 * time.Minute})
+	return mount.Config{Store: mem, FS: home.NS, Lease: 10 * time.Minute}
+}
+
+func newMount(t *testing.T, cfg mount.Config) *Mount {
+	fs, err := mount.Open(t.Context(), cfg)
 	require.NoError(t, err)
 	m := &Mount{FS: fs, remover: machine.Remover{Process: 1}, release: func() {}}
 	t.Cleanup(m.Close)
@@ -40,7 +44,7 @@ func upload(t *testing.T, m *Mount, path string) machine.Ino {
 }
 
 func TestUploadKeepsUserAttributes(t *testing.T) {
-	m := newMount(t)
+	m := newMount(t, newFilesystem(t))
 	_, err := m.SetXattr(t.Context(), &machine.SetXattr{Ino: upload(t, m, "a"), Name: "user.colour", Value: []byte("red")})
 	require.NoError(t, err)
 	value, err := m.Xattr(t.Context(), &m.user, upload(t, m, "a"), "user.colour")
@@ -49,7 +53,7 @@ func TestUploadKeepsUserAttributes(t *testing.T) {
 }
 
 func TestOnlyExpiredUploadsAreRemoved(t *testing.T) {
-	m := newMount(t)
+	m := newMount(t, newFilesystem(t))
 	has := func(name string) bool {
 		found, err := m.Has(t.Context(), "d/"+name)
 		require.NoError(t, err)
