@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
@@ -168,4 +169,26 @@ func TestOnlySharesAreDeleted(t *testing.T) {
 	_, err := s.Create(t.Context(), s.fs("home"), missing)
 	require.Equal(t, store.KindNotFound, store.KindOf(err))
 	require.Equal(t, []string{"plain"}, s.tree("home"))
+}
+
+// A mount that works alone gets write delegations, and listings omit the attributes of those inodes.
+func TestDeleteBesideAnotherMount(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, ctx := newSite(t), t.Context()
+		_, err := s.Create(ctx, s.fs("other"), Spec{Name: "busy"})
+		require.NoError(t, err)
+		top, err := s.Files.Directory(ctx, s.fs("other"), "/busy")
+		require.NoError(t, err)
+		s.in("other", func(fs *mount.FS) {
+			dir, err := fs.Make(ctx, &machine.Make{Dir: top.Ino, Name: "d", Type: machine.TypeDir})
+			require.NoError(t, err)
+			for _, name := range "abcdefgh" {
+				_, err := fs.Make(ctx, &machine.Make{Dir: dir.Ino, Name: string(name), Type: machine.TypeFile})
+				require.NoError(t, err)
+				time.Sleep(300 * time.Millisecond)
+			}
+			require.NoError(t, s.Delete(ctx, s.fs("other"), "busy"))
+		})
+		require.Empty(t, s.tree("other"))
+	})
 }

@@ -86,9 +86,9 @@ func retire(ctx context.Context, fs *mount.FS, name, share string) (string, erro
 }
 
 func removeTree(ctx context.Context, fs *mount.FS, dir machine.Ino, e *machine.Entry) (err error) {
-	isDir := e.Attr.Type == machine.TypeDir
+	isDir := e.Type == machine.TypeDir
 	if isDir {
-		err = eachEntry(ctx, fs, e.Attr.Ino, func(child *machine.Entry) error { return removeTree(ctx, fs, e.Attr.Ino, child) })
+		err = eachEntry(ctx, fs, e.Ino, func(child *machine.Entry) error { return removeTree(ctx, fs, e.Ino, child) })
 	}
 	if err == nil {
 		_, err = fs.Remove(ctx, &machine.Remove{Dir: dir, Name: e.Name, Directory: isDir})
@@ -104,7 +104,7 @@ func removeTree(ctx context.Context, fs *mount.FS, dir machine.Ino, e *machine.E
 
 func eachEntry(ctx context.Context, fs *mount.FS, dir machine.Ino, visit func(*machine.Entry) error) error {
 	for after, more := uint64(0), true; more; {
-		page, err := fs.Entries(ctx, dir, after, pageSize, true)
+		page, err := fs.Entries(ctx, dir, after, pageSize, false)
 		if err != nil {
 			return err
 		}
