@@ -222,7 +222,8 @@ func (b filesBackend) expand(ctx context.Context, h handle, to *spec.CapacityRan
 }
 
 func (b filesBackend) remove(ctx context.Context, h handle) error {
-	if err := b.api.DeleteUnusedShare(ctx, h.name, h.share); err != nil {
+	// A half-deleted filesystem also answers "not found", and its deletion must be repeated.
+	if err := ignoreNotFound(b.api.DeleteUnusedShare(ctx, h.name, h.share)); err != nil {
 		return err
 	}
 	return b.dropIfUnused(ctx, h)

@@ -133,3 +133,26 @@ func TestCreateOnAFilesystemThatIsBeingDeleted(t *testing.T) {
 	_, err = filesBackend{api}.create(t.Context(), &order{parameters: p, name: "data"})
 	require.Equal(t, codes.Aborted, status.Code(err), "%v", err)
 }
+
+// A filesystem refuses sessions from the first step of its deletion, and is listed until the second.
+func TestDeleteCompletesAnInterruptedDeletion(t *testing.T) {
+	deletions := make(chan string, 1)
+	mux := http.NewServeMux()
+	mux.HandleFunc("DELETE /v1/files/data/shares/data", func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(http.StatusNotFound)
+		_ = json.NewEncoder(w).Encode(client.Error{Kind: client.KindNotFound, Message: "it was deleted"})
+	})
+	mux.HandleFunc("DELETE /v1/files/data", func(w http.ResponseWriter, r *http.Request) {
+		deletions <- r.URL.RawQuery
+		_, _ = w.Write([]byte(`{"ok": true}`))
+	})
+	server := httptest.NewServer(mux)
+	defer server.Close()
+	api, err := client.New(client.Config{Address: server.URL})
+	require.NoError(t, err)
+
+	_, err = newController(api).DeleteVolume(t.Context(), &spec.DeleteVolumeRequest{VolumeId: "files/data/data"})
+	require.NoError(t, err)
+	require.Len(t, deletions, 1)
+	require.Contains(t, <-deletions, "if_empty=true")
+}
