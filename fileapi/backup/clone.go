@@ -29,12 +29,12 @@ func Clone(ctx context.Context, fs *mount.FS, snapshot, src, dst string, p *Prog
 	if err != nil {
 		return err
 	}
-	return CloneInode(ctx, fs, from, dst, p)
+	return CloneInode(ctx, fs, from.Ino, dst, p)
 }
 
 // CloneInode is [Clone] for any file or tree. Outside a snapshot, the copy is not of one instant, and
 // dst must not be below the source.
-func CloneInode(ctx context.Context, fs *mount.FS, from *machine.Attr, dst string, p *Progress) error {
+func CloneInode(ctx context.Context, fs *mount.FS, from machine.Ino, dst string, p *Progress) error {
 	dst = path.Clean("/" + dst)
 	if _, err := resolve(ctx, fs, machine.Root, dst); err == nil {
 		return &store.Error{Op: "clone to", Kind: store.KindExists, Resource: fmt.Sprintf("%q", dst), Hint: "give the path of the copy itself, which must not exist yet"}
@@ -47,10 +47,14 @@ func CloneInode(ctx context.Context, fs *mount.FS, from *machine.Attr, dst strin
 	}
 	name := path.Base(dst)
 	return staged(ctx, fs, dir.Ino, path.Dir(dst), func(stage machine.Ino, _ string) error {
-		if err := copyTree(ctx, fs, fs, from, stage, name, p); err != nil {
+		a, err := fs.Attr(ctx, from)
+		if err != nil {
 			return err
 		}
-		_, err := fs.Rename(ctx, &machine.Rename{Dir: stage, Name: name, ToDir: dir.Ino, ToName: name, NoReplace: true})
+		if err := copyTree(ctx, fs, fs, a, stage, name, p); err != nil {
+			return err
+		}
+		_, err = fs.Rename(ctx, &machine.Rename{Dir: stage, Name: name, ToDir: dir.Ino, ToName: name, NoReplace: true})
 		return err
 	})
 }

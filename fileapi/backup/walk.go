@@ -17,7 +17,7 @@ import (
 // pageSize is how many entries of a directory are asked for at a time.
 const pageSize = 512
 
-// walker turns a tree of a snapshot into records.
+// walker turns a tree into records.
 type walker struct {
 	fs   *mount.FS
 	emit func(context.Context, *record) error // must not keep the data
@@ -51,12 +51,12 @@ func (w *walker) walk(ctx context.Context, dir []string, name string, a *machine
 		return fmt.Errorf("copy %q: %w", path.Join(at...), err)
 	}
 	for after, more := uint64(0), a.Type == machine.TypeDir; more; {
-		page, err := w.fs.Entries(ctx, a.Ino, after, pageSize, true)
+		page, err := w.fs.Entries(ctx, a.Ino, after, pageSize, a.Ino.Past())
 		if err != nil {
 			return fmt.Errorf("list %q: %w", path.Join(at...), err)
 		}
 		for _, e := range page.List {
-			if err := w.walk(ctx, at, e.Name, e.Attr); err != nil {
+			if err := w.entry(ctx, at, a.Ino, e); err != nil {
 				return err
 			}
 			after = e.Cookie
@@ -64,6 +64,18 @@ func (w *walker) walk(ctx context.Context, dir []string, name string, a *machine
 		more = !page.End
 	}
 	return w.emit(ctx, &record{kind: kindEnd})
+}
+
+// entry walks an entry of a directory. Outside a snapshot, it may have changed or gone since it was listed.
+func (w *walker) entry(ctx context.Context, at []string, dir machine.Ino, e machine.Entry) error {
+	if dir.Past() {
+		return w.walk(ctx, at, e.Name, e.Attr)
+	}
+	a, err := lookup(ctx, w.fs, dir, e.Name)
+	if err != nil || a == nil {
+		return err
+	}
+	return w.walk(ctx, at, e.Name, a)
 }
 
 // inode emits the begin of an inode, and its data.
@@ -91,7 +103,7 @@ func (w *walker) read(ctx context.Context, f mount.File, a *machine.Attr) error 
 	if a.Mapped == a.Size {
 		return w.stretch(ctx, f, 0, int64(a.Size))
 	}
-	for end := int64(0); ; {
+	for end := int64(0); end < int64(a.Size); {
 		off, err := f.Seek(ctx, end, unix.SEEK_DATA)
 		if store.ReasonOf(err) == machine.ReasonEnd {
 			return nil
@@ -100,12 +112,13 @@ func (w *walker) read(ctx context.Context, f mount.File, a *machine.Attr) error 
 			end, err = f.Seek(ctx, off, unix.SEEK_HOLE)
 		}
 		if err == nil {
-			err = w.stretch(ctx, f, off, end)
+			err = w.stretch(ctx, f, off, min(end, int64(a.Size)))
 		}
 		if err != nil {
 			return err
 		}
 	}
+	return nil
 }
 
 func (w *walker) stretch(ctx context.Context, f mount.File, off, end int64) error {

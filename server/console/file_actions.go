@@ -2,6 +2,8 @@ package console
 
 import (
 	"cmp"
+	"errors"
+	"io"
 	"net/http"
 	"path"
 	"slices"
@@ -153,7 +155,11 @@ func (v *visit) eachFile(s selection, r renaming, verb string, one func(from, to
 }
 
 func (v *visit) fileMove(from, to string) step {
-	move := func(from, to string) error { return cmp.Or(v.mounted.Move(v.ctx, from, to), v.mounted.Sync(v.ctx)) }
+	var moving backend.Name
+	move := func(to string) (err error) {
+		moving, err = v.mounted.Move(v.ctx, moving, to)
+		return cmp.Or(err, v.mounted.Sync(v.ctx))
+	}
 	return step{
 		check: func() error {
 			n, err := v.findFile(from)
@@ -165,7 +171,14 @@ func (v *visit) fileMove(from, to string) step {
 			}
 			return cmp.Or(err, v.mounted.CheckRemoval(v.ctx, n))
 		},
-		run: func() error { return move(from, to) }, undo: func() error { return move(to, from) },
+		run: func() (err error) {
+			moving, err = v.findFile(from)
+			if err != nil {
+				return err
+			}
+			return move(to)
+		},
+		undo: func() error { return move(from) },
 	}
 }
 
@@ -175,7 +188,11 @@ func (v *visit) fileCopy(from, to string) step {
 		if err != nil {
 			return err
 		}
-		return backup.CloneInode(v.ctx, v.mounted.FS, n.Attr, to, &backup.Progress{})
+		err = backup.CloneInode(v.ctx, v.mounted.FS, n.Ino, to, &backup.Progress{})
+		if errors.Is(err, io.ErrUnexpectedEOF) {
+			return conflict("A file became shorter while /%s was copied. Try again, or copy from a snapshot.", n.Path)
+		}
+		return err
 	}}
 }
 

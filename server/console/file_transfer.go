@@ -10,11 +10,13 @@ import (
 	"os"
 	"path"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/server/console/backend"
+	"github.com/cairn-storage/cairn/store"
 )
 
 func downloadFile(v *visit) error {
@@ -23,9 +25,9 @@ func downloadFile(v *visit) error {
 	if err != nil {
 		return err
 	}
-	return v.mounted.Read(v.r.Context(), n, func(content *io.SectionReader) error {
+	return v.mounted.Read(v.r.Context(), n, func(content backend.Content) error {
 		v.describeContent(path.Base(n.Path), "")
-		v.w.Header().Set("ETag", fmt.Sprintf(`"%d-%d"`, uint64(n.Ino), n.Data))
+		v.w.Header().Set("ETag", content.ETag)
 		// It sends the length, so a browser notices a read that fails.
 		http.ServeContent(paced{v}, v.r, "", time.Time{}, content)
 		return nil
@@ -53,15 +55,21 @@ func gatherFiles(v *visit, keys []string) (members []member, _ error) {
 			if err := v.mounted.Check(v.ctx, n, machine.MayRead); err != nil {
 				return nil, err
 			}
-			m.write = func(w io.Writer) error {
-				return v.mounted.Read(v.ctx, n, func(content *io.SectionReader) error { return failure(io.Copy(w, content)) })
-			}
+			m.write = func(w io.Writer) error { return v.zipFile(w, n) }
 		default:
 			continue
 		}
 		members = append(members, m)
 	}
 	return members, nil
+}
+
+func (v *visit) zipFile(w io.Writer, n backend.Name) error {
+	err := v.mounted.Read(v.ctx, n, func(content backend.Content) error { return failure(io.Copy(w, content)) })
+	if store.ReasonOf(err) == machine.ReasonName {
+		return errMemberDeleted
+	}
+	return err
 }
 
 // uploadFile is [upload] for a filesystem. Parts have the parameter offset, and the completion has size.
@@ -71,8 +79,10 @@ func uploadFile(v *visit) error {
 	if err != nil {
 		return v.endUpload(nil, err)
 	}
+	id, inode, _ := strings.Cut(v.query("upload"), ".")
+	ino, _ := strconv.ParseUint(inode, 10, 64) // only a repeated completion needs it
 	begun := v.query("upload") != ""
-	u := backend.Upload{Mount: m, Path: v.query("key"), ID: cmp.Or(v.query("upload"), rand.Text())}
+	u := &backend.Upload{Mount: m, Path: v.query("key"), ID: cmp.Or(id, rand.Text()), Ino: machine.Ino(ino)}
 	number := func(name string) int64 {
 		n, err := strconv.ParseInt(v.query(name), 10, 64)
 		if err != nil {
@@ -90,11 +100,11 @@ func uploadFile(v *visit) error {
 	default:
 		err = u.Complete(v.ctx, number("size"))
 	}
-	return v.endUpload(map[string]string{"upload": u.ID}, err)
+	return v.endUpload(map[string]string{"upload": fmt.Sprintf("%s.%d", u.ID, uint64(u.Ino))}, err)
 }
 
 // beginUpload also completes the upload if the request has the whole file.
-func (v *visit) beginUpload(u backend.Upload) (err error) {
+func (v *visit) beginUpload(u *backend.Upload) (err error) {
 	defer func() {
 		if err != nil {
 			_ = u.Abort(v.ctx) // the first error matters

@@ -159,7 +159,7 @@ func showFile(v *visit) (*ui.Page, error) {
 }
 
 func (v *visit) previewFile(n backend.Name, address string) (shown any, err error) {
-	err = v.mounted.Read(v.ctx, n, func(content *io.SectionReader) (err error) {
+	err = v.mounted.Read(v.ctx, n, func(content backend.Content) (err error) {
 		shown, err = preview(path.Base(n.Path), "", address, content.Size(), func() (io.ReadCloser, error) { return io.NopCloser(content), nil })
 		return err
 	})

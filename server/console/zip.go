@@ -12,6 +12,7 @@ import (
 	"path"
 	"regexp"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -31,6 +32,34 @@ type member struct {
 	mode     os.FileMode
 	modified time.Time
 	write    func(io.Writer) error // nil for a folder
+}
+
+// errMemberDeleted is returned by a member's write before its first byte. The zip goes on without it.
+var errMemberDeleted = errors.New("the file was deleted")
+
+// addTo writes the header only when it knows that the member is not deleted.
+func (m member) addTo(archive *zip.Writer, name string) (err error) {
+	header := &zip.FileHeader{Name: name, Method: zip.Deflate, Modified: m.modified}
+	header.SetMode(m.mode)
+	open := sync.OnceValues(func() (io.Writer, error) { return archive.CreateHeader(header) })
+	if m.write != nil {
+		err = m.write(lazyWriter(open))
+	}
+	if err == errMemberDeleted {
+		return nil
+	}
+	return cmp.Or(err, failure(open()))
+}
+
+// lazyWriter writes to the writer that it returns.
+type lazyWriter func() (io.Writer, error)
+
+func (open lazyWriter) Write(p []byte) (int, error) {
+	w, err := open()
+	if err != nil {
+		return 0, err
+	}
+	return w.Write(p)
 }
 
 // zipRoute sends the URL's folder, or with POST the selection. gather returns the members at and below
@@ -87,17 +116,10 @@ func writeZip(w io.Writer, folder string, members []member) error {
 		return framer, nil
 	})
 	for i, name := range zipNames(folder, members) {
-		m := members[i]
 		if name == "" {
 			continue
 		}
-		header := &zip.FileHeader{Name: name, Method: zip.Deflate, Modified: m.modified}
-		header.SetMode(m.mode)
-		content, err := archive.CreateHeader(header)
-		if err == nil && m.write != nil {
-			err = m.write(content)
-		}
-		if err != nil {
+		if err := members[i].addTo(archive, name); err != nil {
 			// Programs look for the directory in the last 64 KiB, where a member that is a zip has its own.
 			return errors.Join(err, archive.Flush(), failure(w.Write(make([]byte, 128<<10))))
 		}

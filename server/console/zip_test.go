@@ -1,6 +1,7 @@
 package console
 
 import (
+	"archive/zip"
 	"bytes"
 	"cmp"
 	"io"
@@ -22,6 +23,18 @@ func TestZipThatBreaksOffIsInvalid(t *testing.T) {
 		require.ErrorIs(t, writeZip(&out, "", members), io.ErrUnexpectedEOF)
 		require.NotContains(t, out.String()[out.Len()-66<<10:], "PK\x05\x06", "no end of a directory")
 	}
+}
+
+func TestZipGoesOnWithoutADeletedFile(t *testing.T) {
+	var out bytes.Buffer
+	require.NoError(t, writeZip(&out, "", []member{
+		{key: "deleted", write: func(io.Writer) error { return errMemberDeleted }},
+		{key: "empty", write: func(io.Writer) error { return nil }},
+	}))
+	archive, err := zip.NewReader(bytes.NewReader(out.Bytes()), int64(out.Len()))
+	require.NoError(t, err)
+	require.Len(t, archive.File, 1)
+	require.Equal(t, "empty", archive.File[0].Name)
 }
 
 func TestZipNamesAreLocalAndDistinct(t *testing.T) {

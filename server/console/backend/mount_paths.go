@@ -72,6 +72,18 @@ func (m *Mount) Has(ctx context.Context, at string) (bool, error) {
 	return err == nil, err
 }
 
+// CheckSame returns an error unless a path still leads to the same inode in the same directory.
+func (m *Mount) CheckSame(ctx context.Context, n Name) error {
+	now, err := m.Find(ctx, n.Path)
+	if err != nil {
+		return err
+	}
+	if now.Ino != n.Ino || n.Dir != nil && now.Dir.Ino != n.Dir.Ino {
+		return store.Errorf(store.KindConflict, "find file", "/%s was replaced meanwhile; select it again", n.Path)
+	}
+	return nil
+}
+
 // Check returns an error unless the user has an access.
 func (m *Mount) Check(ctx context.Context, n Name, want machine.Access) error {
 	switch {
@@ -106,8 +118,8 @@ func (m *Mount) List(ctx context.Context, dir Name, visit func(Name) error) erro
 		for _, e := range page.List {
 			after = e.Cookie
 			at := path.Join(dir.Path, e.Name)
-			attr, err := m.attrOf(ctx, e)
-			if store.ReasonOf(err) == machine.ReasonStale { // removed since it was listed
+			attr, err := m.attrOf(ctx, dir.Ino, e)
+			if store.ReasonOf(err) == machine.ReasonName { // removed since it was listed
 				continue
 			}
 			if err != nil {
@@ -125,11 +137,11 @@ func (m *Mount) List(ctx context.Context, dir Name, visit func(Name) error) erro
 
 // attrOf returns the attributes of an entry. A listing omits them while another mount has a write
 // delegation for the inode; asking for them recalls it.
-func (m *Mount) attrOf(ctx context.Context, e machine.Entry) (*machine.Attr, error) {
+func (m *Mount) attrOf(ctx context.Context, dir machine.Ino, e machine.Entry) (*machine.Attr, error) {
 	if e.Attr != nil {
 		return e.Attr, nil
 	}
-	return m.Attr(ctx, e.Ino)
+	return m.Lookup(ctx, &m.user, dir, e.Name)
 }
 
 // Walk calls visit for a name and all below it, directories before their entries.
@@ -138,7 +150,11 @@ func (m *Mount) Walk(ctx context.Context, n Name, visit func(Name) error) error 
 	if err != nil || !n.IsDir() {
 		return err
 	}
-	return m.List(ctx, n, func(child Name) error { return m.Walk(ctx, child, visit) })
+	err = m.List(ctx, n, func(child Name) error { return m.Walk(ctx, child, visit) })
+	if store.ReasonOf(err) == machine.ReasonStale && store.ReasonOf(m.CheckSame(ctx, n)) == machine.ReasonName {
+		return nil // removed meanwhile, so it was empty
+	}
+	return err
 }
 
 // MakeDirs returns a directory, and creates it and its parents if they are missing.
@@ -154,7 +170,7 @@ func (m *Mount) MakeDirs(ctx context.Context, at string) (Name, error) {
 	}
 	made, err := m.Make(ctx, &machine.Make{Caller: m.user, Dir: parent.Ino, Name: name, Type: machine.TypeDir, Mode: 0o777, Umask: 0o022, Exclusive: true})
 	if err == nil {
-		err = m.giveTo(ctx, made.Ino, parent.Attr)
+		err = m.giveTo(ctx, &made.Attr, parent.Attr)
 	}
 	if err != nil && store.ReasonOf(err) != machine.ReasonExists { // another upload was faster
 		return n, about(at, err)
@@ -163,36 +179,43 @@ func (m *Mount) MakeDirs(ctx context.Context, at string) (Name, error) {
 }
 
 // giveTo gives a new inode the owner of another, so that a user's directory gets no files of root.
-func (m *Mount) giveTo(ctx context.Context, ino machine.Ino, owner *machine.Attr) error {
-	if m.user.UID != 0 || owner.UID == 0 && owner.GID == 0 {
+func (m *Mount) giveTo(ctx context.Context, a, owner *machine.Attr) error {
+	if m.user.UID != 0 || owner.UID == a.UID && owner.GID == a.GID {
 		return nil
 	}
-	_, err := m.SetAttr(ctx, &machine.SetAttr{Ino: ino, Set: machine.SetUID | machine.SetGID, UID: owner.UID, GID: owner.GID})
+	_, err := m.SetAttr(ctx, &machine.SetAttr{Ino: a.Ino, Set: machine.SetUID | machine.SetGID, UID: owner.UID, GID: owner.GID})
 	return err
 }
 
-// Move renames atomically into an existing directory. It never replaces anything.
-func (m *Mount) Move(ctx context.Context, from, to string) error {
-	n, err := m.Find(ctx, from)
-	if err != nil {
-		return err
-	}
+// Move renames atomically into an existing directory, and returns the new name. It never replaces anything.
+func (m *Mount) Move(ctx context.Context, n Name, to string) (Name, error) {
 	above, name := path.Split(strings.TrimSuffix(to, "/"))
 	dir, err := m.Find(ctx, above)
 	if err != nil {
-		return err
+		return Name{}, err
+	}
+	if err := m.CheckSame(ctx, n); err != nil {
+		return Name{}, err
 	}
 	_, err = m.Rename(ctx, &machine.Rename{Caller: m.user, Dir: n.Dir.Ino, Name: path.Base(n.Path), ToDir: dir.Ino, ToName: name, NoReplace: true})
-	return about(to, err)
+	return Name{n.Attr, above + name, dir.Attr}, about(to, err)
 }
 
-// Delete removes a file or an empty directory. To the trash, all deletions of a mount are one removal.
+// Delete removes a file or an empty directory, unless it has left its path. To the trash, all deletions
+// of a mount are one removal.
 func (m *Mount) Delete(ctx context.Context, n Name) error {
+	if err := m.CheckSame(ctx, n); err != nil {
+		return unlessGone(err)
+	}
 	m.remover.Listed = 1
 	m.remover.Step = max(m.remover.Step, m.remover.Listed) + 1
 	_, err := m.Remove(ctx, &machine.Remove{Caller: m.user, Dir: n.Dir.Ino, Name: path.Base(n.Path), Directory: n.IsDir(), Remover: m.remover})
+	return unlessGone(about(n.Path, err))
+}
+
+func unlessGone(err error) error {
 	if store.ReasonOf(err) == machine.ReasonName {
 		return nil
 	}
-	return about(n.Path, err)
+	return err
 }

@@ -12,61 +12,15 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
-	"github.com/cairn-storage/cairn/fileapi/mount"
 	"github.com/cairn-storage/cairn/store"
 )
-
-// Read calls use with the bytes of a regular file.
-func (m *Mount) Read(ctx context.Context, n Name, use func(*io.SectionReader) error) error {
-	if n.Type != machine.TypeFile {
-		return notRegular(n.Path)
-	}
-	f, err := m.Open(ctx, &m.user, n.Ino, syscall.O_RDONLY)
-	if err != nil {
-		return about(n.Path, err)
-	}
-	defer f.Close()
-	now, err := m.Attr(ctx, n.Ino)
-	if err != nil {
-		return about(n.Path, err)
-	}
-	return use(io.NewSectionReader(openFile{ctx, f}, 0, int64(now.Size)))
-}
-
-func notRegular(at string) error {
-	return store.Errorf(store.KindInvalid, "open file", "/%s is not a regular file", at)
-}
-
-// ioTime bounds one read or write. A mount by itself would wait for the cluster forever.
-const ioTime = time.Minute
-
-type openFile struct {
-	ctx  context.Context
-	file mount.File
-}
-
-// ReadAt fails if the file has become shorter, so that a part cannot pass for the whole.
-func (f openFile) ReadAt(p []byte, off int64) (int, error) {
-	ctx, cancel := context.WithTimeout(f.ctx, ioTime)
-	defer cancel()
-	n, err := f.file.Read(ctx, p, off)
-	if err == nil && n < len(p) {
-		err = io.ErrUnexpectedEOF
-	}
-	return n, err
-}
-
-func (f openFile) WriteAt(p []byte, off int64) (int, error) {
-	ctx, cancel := context.WithTimeout(f.ctx, ioTime)
-	defer cancel()
-	return f.file.Write(ctx, p, off)
-}
 
 // Upload is a file that is written under a temporary name beside its path, and renamed when it is
 // whole. Its requests may go to different nodes.
 type Upload struct {
 	Mount    *Mount
 	Path, ID string
+	Ino      machine.Ino // of the temporary file; Begin sets it
 }
 
 func (u Upload) name() string { return ".upload-" + url.PathEscape(u.ID) }
@@ -76,41 +30,47 @@ func (u Upload) find(ctx context.Context) (Name, error) {
 	return u.Mount.Find(ctx, above+u.name())
 }
 
-// Begin creates the temporary file, with the owner, permissions and user attributes of the file that it
-// will replace.
-func (u Upload) Begin(ctx context.Context) error {
+// target returns the file that the upload would replace now, or nil. It fails if the user may not replace it.
+func (u Upload) target(ctx context.Context) (*machine.Attr, error) {
 	m := u.Mount
-	above, name := path.Split(u.Path)
+	_, name := path.Split(u.Path)
 	old, err := m.Find(ctx, u.Path)
-	replaces := err == nil
 	switch {
-	case name == "", replaces && old.Type != machine.TypeFile:
-		return notRegular(u.Path)
-	case replaces && m.user.UID != 0 && old.UID != m.user.UID: // the file would change its owner
-		return about(u.Path, &store.Error{Op: "replace", Kind: store.KindDenied, Reason: machine.ReasonOwner})
-	case replaces:
-		err = m.Check(ctx, old, machine.MayWrite)
-	case store.ReasonOf(err) == machine.ReasonName:
-		err = nil
+	case name == "", err == nil && old.Type != machine.TypeFile:
+		return nil, notRegular(u.Path)
+	case err != nil:
+		return nil, unlessGone(err)
+	case m.user.UID != 0 && old.UID != m.user.UID: // the file would change its owner
+		return nil, about(u.Path, &store.Error{Op: "replace", Kind: store.KindDenied, Reason: machine.ReasonOwner})
 	}
+	return old.Attr, m.Check(ctx, old, machine.MayWrite)
+}
+
+// Begin creates the temporary file, with the owner and permissions of the file that it will replace.
+func (u *Upload) Begin(ctx context.Context) error {
+	m := u.Mount
+	old, err := u.target(ctx)
 	if err != nil {
 		return err
 	}
+	above, _ := path.Split(u.Path)
 	dir, err := m.MakeDirs(ctx, above)
 	if err != nil {
 		return err
 	}
 	request := &machine.Make{Caller: m.user, Dir: dir.Ino, Name: u.name(), Type: machine.TypeFile, Mode: 0o666, Umask: 0o022, Exclusive: true}
-	if replaces {
+	if old != nil {
 		request.Mode = 0o600
 	}
 	made, err := m.Make(ctx, request)
-	switch {
-	case err != nil:
-	case replaces:
-		err = cmp.Or(m.copyUserXattrs(ctx, made.Ino, old.Ino), m.copyPermissions(ctx, made.Ino, old.Attr))
-	default:
-		err = m.giveTo(ctx, made.Ino, dir.Attr)
+	if err != nil {
+		return about(u.Path, err)
+	}
+	u.Ino = made.Ino
+	if old != nil {
+		err = m.copyPermissions(ctx, &made.Attr, old)
+	} else {
+		err = m.giveTo(ctx, &made.Attr, dir.Attr)
 	}
 	return cmp.Or(about(u.Path, err), m.Sync(ctx))
 }
@@ -136,20 +96,20 @@ func (m *Mount) copyUserXattrs(ctx context.Context, to, from machine.Ino) error 
 	return nil
 }
 
-func (m *Mount) copyPermissions(ctx context.Context, ino machine.Ino, old *machine.Attr) error {
+func (m *Mount) copyPermissions(ctx context.Context, to, old *machine.Attr) error {
 	const name = "system.posix_acl_access"
 	acl, err := m.Xattr(ctx, &m.user, old.Ino, name)
 	if err != nil && store.ReasonOf(err) != machine.ReasonXattr {
 		return err
 	}
-	if err := m.giveTo(ctx, ino, old); err != nil {
+	if err := m.giveTo(ctx, to, old); err != nil {
 		return err
 	}
-	_, err = m.SetXattr(ctx, &machine.SetXattr{Caller: m.user, Ino: ino, Name: name, Value: acl, Remove: len(acl) == 0})
+	_, err = m.SetXattr(ctx, &machine.SetXattr{Caller: m.user, Ino: to.Ino, Name: name, Value: acl, Remove: len(acl) == 0})
 	if err != nil {
 		return err
 	}
-	_, err = m.SetAttr(ctx, &machine.SetAttr{Caller: m.user, Ino: ino, Set: machine.SetMode, Mode: old.Mode & 0o777})
+	_, err = m.SetAttr(ctx, &machine.SetAttr{Caller: m.user, Ino: to.Ino, Set: machine.SetMode, Mode: old.Mode & 0o777})
 	return err
 }
 
@@ -175,8 +135,28 @@ func (u Upload) Write(ctx context.Context, offset int64, part io.Reader) error {
 
 var errIncomplete = store.Errorf(store.KindInvalid, "upload", "a part of the file is missing; upload it again")
 
-// Complete gives the file its name, if it has the size.
-func (u Upload) Complete(ctx context.Context, size int64) error {
+// Complete gives the file its name, if it has the size. It may be repeated.
+func (u Upload) Complete(ctx context.Context, size int64) (err error) {
+	for range attempts {
+		err = u.publish(ctx, size)
+		if reason := store.ReasonOf(err); reason != machine.ReasonStale && reason != machine.ReasonExists {
+			break
+		}
+	}
+	if store.ReasonOf(err) == machine.ReasonName && u.published(ctx) {
+		return nil
+	}
+	return cmp.Or(err, u.Mount.Sync(ctx))
+}
+
+func (u Upload) published(ctx context.Context) bool {
+	n, err := u.Mount.Find(ctx, u.Path)
+	return err == nil && n.Ino == u.Ino
+}
+
+// publish renames the file, with the owner, permissions and user attributes that its target has now.
+func (u Upload) publish(ctx context.Context, size int64) error {
+	m := u.Mount
 	n, err := u.find(ctx)
 	if err != nil {
 		return err
@@ -184,8 +164,17 @@ func (u Upload) Complete(ctx context.Context, size int64) error {
 	if n.Size != uint64(size) {
 		return errIncomplete
 	}
-	_, err = u.Mount.Rename(ctx, &machine.Rename{Caller: u.Mount.user, Dir: n.Dir.Ino, Name: u.name(), ToDir: n.Dir.Ino, ToName: path.Base(u.Path)})
-	return cmp.Or(about(u.Path, err), u.Mount.Sync(ctx))
+	old, err := u.target(ctx)
+	if err != nil {
+		return err
+	}
+	if old != nil {
+		if err := cmp.Or(m.copyUserXattrs(ctx, n.Ino, old.Ino), m.copyPermissions(ctx, n.Attr, old)); err != nil {
+			return about(u.Path, err)
+		}
+	}
+	_, err = m.Rename(ctx, &machine.Rename{Caller: m.user, Dir: n.Dir.Ino, Name: u.name(), ToDir: n.Dir.Ino, ToName: path.Base(u.Path), NoReplace: old == nil})
+	return about(u.Path, err)
 }
 
 // uploadLife is how long an upload may pause. No session lasts as long.

@@ -1,0 +1,199 @@
+package backend
+
+import (
+	"fmt"
+	"io"
+	"path"
+	"slices"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cairn-storage/cairn/fileapi/backup"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// actor is a mount whose helpers fail the test.
+type actor struct {
+	*Mount
+	t *testing.T
+}
+
+// untilFreed is long enough for a removed inode to be freed.
+const untilFreed = 5 * time.Minute
+
+func withTwoMounts(t *testing.T, test func(t *testing.T, console, other actor)) {
+	synctest.Test(t, func(t *testing.T) {
+		cfg := newFilesystem(t)
+		cfg.Lease = 0
+		test(t, actor{newMount(t, cfg), t}, actor{newMount(t, cfg), t})
+	})
+}
+
+func (a actor) find(at string) Name {
+	n, err := a.Find(a.t.Context(), at)
+	require.NoError(a.t, err)
+	return n
+}
+
+func (a actor) write(at, text string) {
+	above, name := path.Split(at)
+	dir, err := a.MakeDirs(a.t.Context(), above)
+	require.NoError(a.t, err)
+	_, f, err := a.Create(a.t.Context(), &machine.Make{Dir: dir.Ino, Name: name, Type: machine.TypeFile, Mode: 0o644}, syscall.O_WRONLY)
+	require.NoError(a.t, err)
+	_, err = f.Write(a.t.Context(), []byte(text), 0)
+	require.NoError(a.t, err)
+	require.NoError(a.t, f.Sync(a.t.Context()))
+	require.NoError(a.t, f.Close())
+}
+
+func (a actor) read(n Name) string {
+	var all []byte
+	require.NoError(a.t, a.Read(a.t.Context(), n, func(c Content) (err error) {
+		all, err = io.ReadAll(c)
+		return err
+	}))
+	return string(all)
+}
+
+// fill makes eight files, slowly enough to get a write delegation for their directory.
+func (a actor) fill(dir string) {
+	for i := range 8 {
+		a.write(fmt.Sprint(dir, "/", i), "old")
+		time.Sleep(300 * time.Millisecond)
+	}
+}
+
+func (a actor) walk(at string) (all []Name) {
+	require.NoError(a.t, a.Walk(a.t.Context(), a.find(at), func(n Name) error {
+		require.NotNil(a.t, n.Attr, n.Path)
+		all = append(all, n)
+		return nil
+	}))
+	return all
+}
+
+func (a actor) move(from, to string) Name {
+	n, err := a.Move(a.t.Context(), a.find(from), to)
+	require.NoError(a.t, err)
+	return n
+}
+
+func (a actor) deleteAll(names []Name) {
+	for _, n := range slices.Backward(names) {
+		require.NoError(a.t, a.Delete(a.t.Context(), n))
+	}
+}
+
+func TestWalkADelegatedFolder(t *testing.T) {
+	withTwoMounts(t, func(t *testing.T, console, other actor) {
+		other.fill("d")
+		require.Len(t, console.walk(""), 10)
+	})
+}
+
+func TestWalkWhileFoldersChange(t *testing.T) {
+	withTwoMounts(t, func(t *testing.T, console, other actor) {
+		for _, dir := range []string{"first", "removed", "rebuilt"} {
+			other.fill(dir)
+		}
+		var got []string
+		require.NoError(t, console.Walk(t.Context(), console.find(""), func(n Name) error {
+			if n.Path == "first" {
+				other.deleteAll(other.walk("")[1:])
+				other.write("rebuilt/new", "new")
+				time.Sleep(untilFreed)
+			}
+			got = append(got, n.Path)
+			return nil
+		}))
+		require.Equal(t, []string{"", "first", "rebuilt", "rebuilt/new"}, got)
+	})
+}
+
+func TestCopyADelegatedFolder(t *testing.T) {
+	withTwoMounts(t, func(t *testing.T, console, other actor) {
+		other.fill("d/busy")
+		require.NoError(t, backup.CloneInode(t.Context(), console.FS, console.find("d").Ino, "copy", &backup.Progress{}))
+		require.Len(t, other.walk("copy"), 10)
+		require.Equal(t, "old", other.read(other.find("copy/busy/7")))
+	})
+}
+
+func TestCopyARewrittenFile(t *testing.T) {
+	withTwoMounts(t, func(t *testing.T, console, other actor) {
+		other.write("a", "old")
+		n := console.find("a")
+		other.write("a", "new and longer")
+		require.NoError(t, backup.CloneInode(t.Context(), console.FS, n.Ino, "copy", &backup.Progress{}))
+		require.Equal(t, "new and longer", other.read(other.find("copy")))
+	})
+}
+
+func TestDeleteLeavesWhatWasMovedAway(t *testing.T) {
+	withTwoMounts(t, func(t *testing.T, console, other actor) {
+		other.fill("tmp/job")
+		names := console.walk("tmp")
+		other.move("tmp/job", "results")
+		console.deleteAll(names)
+		require.Len(t, other.walk("results"), 9)
+		require.Len(t, other.walk(""), 10)
+	})
+}
+
+func TestAReplacementIsNeitherDeletedNorMoved(t *testing.T) {
+	withTwoMounts(t, func(t *testing.T, console, other actor) {
+		other.write("a", "old")
+		n := console.move("a", "b")
+		other.move("b", "b.1")
+		other.write("b", "new")
+		require.Equal(t, store.KindConflict, store.KindOf(console.Delete(t.Context(), n)))
+		_, err := console.Move(t.Context(), n, "a")
+		require.Equal(t, store.KindConflict, store.KindOf(err))
+		require.Equal(t, "new", other.read(other.find("b")))
+	})
+}
+
+func TestReadAfterTheNameChanged(t *testing.T) {
+	withTwoMounts(t, func(t *testing.T, console, other actor) {
+		other.fill("d")
+		moved, replaced, deleted := console.find("d/0"), console.find("d/1"), console.find("d/2")
+		other.move("d/0", "elsewhere")
+		other.deleteAll([]Name{replaced, deleted})
+		other.write("d/1", "new")
+		time.Sleep(untilFreed)
+		require.Equal(t, "old", console.read(moved))
+		require.Equal(t, "new", console.read(replaced))
+		require.Equal(t, machine.ReasonName, store.ReasonOf(console.Read(t.Context(), deleted, nil)))
+	})
+}
+
+func TestUploadKeepsALaterChangeOfPermissions(t *testing.T) {
+	withTwoMounts(t, func(t *testing.T, console, other actor) {
+		other.write("a", "old")
+		for _, uid := range []uint32{1000, 0} {
+			u := begin(t, console.Mount, "a")
+			_, err := other.SetAttr(t.Context(), &machine.SetAttr{Ino: other.find("a").Ino, Set: machine.SetMode | machine.SetUID, Mode: 0o600, UID: uid})
+			require.NoError(t, err)
+			require.NoError(t, u.Complete(t.Context(), 0))
+			require.Equal(t, uid, other.find("a").UID)
+			require.EqualValues(t, 0o600, other.find("a").Mode)
+		}
+	})
+}
+
+func TestCompletionMayBeRepeated(t *testing.T) {
+	withTwoMounts(t, func(t *testing.T, console, other actor) {
+		u, aborted := begin(t, console.Mount, "a"), begin(t, console.Mount, "a")
+		require.NoError(t, aborted.Abort(t.Context()))
+		require.NoError(t, u.Complete(t.Context(), 0))
+		u.Mount = other.Mount
+		require.NoError(t, u.Complete(t.Context(), 0))
+		require.Error(t, aborted.Complete(t.Context(), 0))
+	})
+}
