@@ -110,6 +110,7 @@ type FileLimitsUpdate struct {
 
 // TrashEntry is a removed file or directory that can be restored.
 type TrashEntry struct {
+	ID      string    `json:"id,omitempty"` // for [RestoreFileRequest.ID]
 	Path    string    `json:"path"`
 	Type    string    `json:"type"`
 	Bytes   uint64    `json:"bytes"`
@@ -119,6 +120,8 @@ type TrashEntry struct {
 // RestoreFileRequest selects what to restore from the trash.
 type RestoreFileRequest struct {
 	Path string `json:"path"`
+	// ID selects one [TrashEntry] of Path instead of the most recent. It cannot be combined with At.
+	ID string `json:"id,omitempty"`
 	// At restores everything that was deleted at or below Path since that time. Zero
 	// undoes the most recent removal of Path itself.
 	At     time.Time `json:"at,omitzero"`

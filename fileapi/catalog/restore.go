@@ -37,6 +37,7 @@ const (
 // RestoreOptions say what [Catalog.Restore] takes out of the trash.
 type RestoreOptions struct {
 	Path string
+	ID   string // the [Removed.ID] of the removal to undo; empty: the last one
 	// At restores what was deleted at or below Path since then. Zero undoes the last removal of Path.
 	At     time.Time
 	To     string // a new path in an existing directory; empty: Path
@@ -73,6 +74,9 @@ type RestoredName struct {
 // Each name is one command, and directories come first. So a restore that is interrupted leaves the rest
 // in the trash, from where a restore with At takes it. Once begun, it goes on after ctx has ended.
 func (c *Catalog) Restore(ctx context.Context, f *Filesystem, o RestoreOptions) (*Restored, error) {
+	if o.ID != "" && !o.At.IsZero() {
+		return nil, store.Errorf(store.KindInvalid, "restore", "an ID selects one removal, and a time all since then; give only one of them")
+	}
 	o.Path = path.Join("/", o.Path)
 	o.To = path.Join("/", cmp.Or(o.To, o.Path))
 	p, err := planRestore(ctx, f, c.Rows(f), o)

@@ -76,6 +76,9 @@ func planRestore(ctx context.Context, f *Filesystem, rows *machine.Client, o Res
 	if err != nil {
 		return nil, err
 	}
+	if err := p.resolveID(ctx); err != nil {
+		return nil, err
+	}
 	choose := p.lastRemoval
 	if p.sinceTime() {
 		choose = p.deletedSince
@@ -97,6 +100,29 @@ func planRestore(ctx context.Context, f *Filesystem, rows *machine.Client, o Res
 		return nil, err
 	}
 	return p, nil
+}
+
+// resolveID takes the path from the entry with the ID, because JSON replaces bytes that are not UTF-8.
+func (p *restorePlan) resolveID(ctx context.Context) error {
+	if p.ID == "" {
+		return nil
+	}
+	i := slices.IndexFunc(p.trash, func(x Removed) bool { return x.ID() == p.ID })
+	if i < 0 {
+		return p.nothingFound(nil)
+	}
+	x := &p.trash[i]
+	if err := p.paths.fill(ctx, x); err != nil {
+		return err
+	}
+	if !slices.Equal([]rune(x.Path), []rune(p.Path)) {
+		return p.nothingFound(nil)
+	}
+	if p.To == p.Path {
+		p.To = x.Path
+	}
+	p.Path = x.Path
+	return nil
 }
 
 // wasDirectory reports whether the path was a directory at the trash's cutoff.
@@ -160,14 +186,14 @@ func (p *restorePlan) checkDestination(ctx context.Context) error {
 	return err
 }
 
-// lastRemoval chooses the deletions that make up the most recent removal of the path.
+// lastRemoval chooses the deletions that make up the most recent removal of the path, or the one with the ID.
 func (p *restorePlan) lastRemoval(ctx context.Context) ([]*Removed, error) {
 	var top *Removed
 	children := map[machine.Ino][]*Removed{}
 	for i := range p.trash {
 		x := &p.trash[i]
 		children[x.Dir] = append(children[x.Dir], x)
-		if x.Name != path.Base(p.Path) {
+		if x.Name != path.Base(p.Path) || p.ID != "" && x.ID() != p.ID {
 			continue
 		}
 		if err := p.paths.fill(ctx, x); err != nil {

@@ -2,6 +2,8 @@ package catalog
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
 	"path"
 	"time"
@@ -14,6 +16,12 @@ import (
 type Removed struct {
 	machine.Removal
 	Path string // that it had last
+}
+
+// ID tells an entry of the trash from others with the same path.
+func (x *Removed) ID() string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%d %d %d %s", x.Removed, x.Attr.Ino, x.Dir, x.Name))
+	return hex.EncodeToString(sum[:8])
 }
 
 // SetTrash sets how long what is removed from a filesystem can be restored; 0: not at all.

@@ -66,7 +66,7 @@ func (h fileHandler) filesystemTrash(r *http.Request, f *catalog.Filesystem) (an
 		if backup.IsStage(&x.Removal) {
 			continue
 		}
-		out = append(out, client.TrashEntry{Path: x.Path, Type: x.Attr.Type.String(), Bytes: x.Attr.Mapped, Removed: x.Removed.Std()})
+		out = append(out, client.TrashEntry{ID: x.ID(), Path: x.Path, Type: x.Attr.Type.String(), Bytes: x.Attr.Mapped, Removed: x.Removed.Std()})
 	}
 	return out, nil
 }
@@ -79,7 +79,7 @@ func (h fileHandler) restoreFile(r *http.Request, f *catalog.Filesystem, q clien
 	if q.Authorize {
 		return client.RestoredFiles{}, nil
 	}
-	done, err := h.files.Restore(r.Context(), f, catalog.RestoreOptions{Path: q.Path, To: q.To, At: q.At, DryRun: q.DryRun})
+	done, err := h.files.Restore(r.Context(), f, catalog.RestoreOptions{Path: q.Path, ID: q.ID, To: q.To, At: q.At, DryRun: q.DryRun})
 	if err != nil {
 		return nil, err
 	}

@@ -129,7 +129,7 @@ func deleteFilesystemSnapshot(v *visit) (*action, error) {
 }
 
 func restoreFile(v *visit) (*action, error) {
-	req := client.RestoreFileRequest{Path: v.query("path")}
+	req := client.RestoreFileRequest{Path: v.query("path"), ID: v.query("id")}
 	return v.onFilesystem("/trash", func(f *client.Filesystem) *action {
 		return &action{
 			title: "Restore from the trash", submit: "Restore", intro: ui.P(ui.Code(req.Path), " returns as it was just before its removal began. Nothing is replaced."),
@@ -137,7 +137,7 @@ func restoreFile(v *visit) (*action, error) {
 			plan: func(in *input) step {
 				req.To = when(in.text("to") != "", path.Join("/", in.text("to")))
 				at := cmp.Or(req.To, req.Path)
-				return step{command: sh("cairn fs restore", f.Name, req.Path, flag("--to", req.To)), done: "Restored " + at + ".", run: func() error {
+				return step{command: sh("cairn fs restore", f.Name, req.Path, flag("--id", req.ID), flag("--to", req.To)), done: "Restored " + at + ".", run: func() error {
 					err := unlessUncertain(v.Admin.RestoreFile(v.ctx, f.ID, req))
 					if client.IsKind(err, client.KindExists) {
 						return conflict("%s already exists. Enter another path, or rename what is there.", at)

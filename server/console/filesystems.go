@@ -209,7 +209,7 @@ func showTrash(v *visit) (*ui.Page, error) {
 		slices.SortStableFunc(all, func(a, b client.TrashEntry) int { return b.Removed.Compare(a.Removed) })
 		shown, body := rows(v, table, all, func(e client.TrashEntry) string { return e.Path })
 		for _, e := range shown {
-			table.Add(e.Path, ui.Bytes(e.Bytes), e.Removed, buttons(e.Path, link("Restore", href(filesystemURL(f)+"/trash/restore", "path", e.Path))))
+			table.Add(e.Path, ui.Bytes(e.Bytes), e.Removed, buttons(e.Path, link("Restore", href(filesystemURL(f)+"/trash/restore", "path", e.Path, "id", e.ID))))
 		}
 		page.Actions = when(len(all) > 0, []ui.Link{danger("Empty the trash", filesystemURL(f)+"/trash/empty")})
 		page.Body = ui.Card{Body: []any{ui.Facts("Trash", trashState(f)), body}}

@@ -18,8 +18,8 @@ import (
 
 type fsRestoreOptions struct {
 	treeWork
-	at, snapshot, to string
-	dryRun           bool
+	at, id, snapshot, to string
+	dryRun               bool
 }
 
 func newFSRestoreCommand(g *global) *cobra.Command {
@@ -42,7 +42,7 @@ are listed, and the exit code is then 1.`,
   cairn fs restore home /alice/thesis --snapshot nightly --to /alice/thesis.old`,
 		Args: cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
-			for _, flag := range []string{"at", "snapshot", "to"} {
+			for _, flag := range []string{"at", "id", "snapshot", "to"} {
 				if f := c.Flags().Lookup(flag); f.Changed && f.Value.String() == "" {
 					return usagef("--%s is empty; give a value or leave the flag out", flag)
 				}
@@ -52,6 +52,7 @@ are listed, and the exit code is then 1.`,
 	}
 	f := c.Flags()
 	f.StringVar(&o.at, "at", "", "restore what was deleted since this time: an age such as 15m, a date or an RFC 3339 time (default none)")
+	f.StringVar(&o.id, "id", "", "undo this removal of PATH, by its id in 'cairn fs trash --json' (default the most recent)")
 	f.StringVar(&o.snapshot, "snapshot", "", "restore from this snapshot instead of the trash (default none)")
 	f.StringVar(&o.to, "to", "", "restore to this new path in the same filesystem (default PATH)")
 	f.BoolVar(&o.dryRun, "dry-run", false, "list what would be restored and change nothing")
@@ -62,6 +63,9 @@ are listed, and the exit code is then 1.`,
 func (o *fsRestoreOptions) run(ctx context.Context, name, path string) error {
 	if o.at != "" && o.snapshot != "" {
 		return usagef("--at selects from the trash and --snapshot from a snapshot; give only one of them")
+	}
+	if o.id != "" && o.at+o.snapshot != "" {
+		return usagef("--id selects one entry of the trash; give it without --at and --snapshot")
 	}
 	restore := o.fromTrash
 	if o.snapshot != "" {
@@ -103,7 +107,7 @@ func (o *fsRestoreOptions) printFetchCommands(fs string, skipped []client.Restor
 }
 
 func (o *fsRestoreOptions) fromTrash(ctx context.Context, name, path string) (*client.RestoredFiles, error) {
-	req := client.RestoreFileRequest{Path: path, To: o.to, DryRun: o.dryRun, Partial: true}
+	req := client.RestoreFileRequest{Path: path, ID: o.id, To: o.to, DryRun: o.dryRun, Partial: true}
 	if o.at != "" {
 		at, err := moment(o.at, time.Now())
 		if err != nil {
