@@ -29,34 +29,44 @@ func Clone(ctx context.Context, fs *mount.FS, snapshot, src, dst string, p *Prog
 	if err != nil {
 		return err
 	}
-	return CloneInode(ctx, fs, from.Ino, dst, p)
-}
-
-// CloneInode is [Clone] for any file or tree. Outside a snapshot, the copy is not of one instant, and
-// dst must not be below the source.
-func CloneInode(ctx context.Context, fs *mount.FS, from machine.Ino, dst string, p *Progress) error {
 	dst = path.Clean("/" + dst)
 	if _, err := resolve(ctx, fs, machine.Root, dst); err == nil {
 		return &store.Error{Op: "clone to", Kind: store.KindExists, Resource: fmt.Sprintf("%q", dst), Hint: "give the path of the copy itself, which must not exist yet"}
 	} else if !store.Is(err, store.KindNotFound) {
 		return err
 	}
-	dir, err := resolve(ctx, fs, machine.Root, path.Dir(dst))
+	_, err = CloneAll(ctx, fs, []Source{{from.Ino, path.Base(dst)}}, path.Dir(dst), p)
+	return err
+}
+
+// Source is a file or tree to copy, with the name of its copy.
+type Source struct {
+	Ino  machine.Ino
+	Name string
+}
+
+// CloneAll is [Clone] for any files and trees. No copy appears in the directory before all are built. It
+// returns how many have appeared. Outside a snapshot, the copies are not of one instant, and the
+// directory must not be below a source.
+func CloneAll(ctx context.Context, fs *mount.FS, sources []Source, directory string, p *Progress) (appeared int, _ error) {
+	directory = path.Clean("/" + directory)
+	dir, err := resolve(ctx, fs, machine.Root, directory)
 	if err != nil {
-		return err
+		return 0, err
 	}
-	name := path.Base(dst)
-	return staged(ctx, fs, dir.Ino, path.Dir(dst), func(stage machine.Ino, _ string) error {
-		a, err := fs.Attr(ctx, from)
-		if err != nil {
+	err = staged(ctx, fs, dir.Ino, directory, func(stage machine.Ino, _ string) error {
+		if err := copyTrees(ctx, fs, fs, sources, stage, p); err != nil {
 			return err
 		}
-		if err := copyTree(ctx, fs, fs, a, stage, name, p); err != nil {
-			return err
+		for _, s := range sources {
+			if _, err := fs.Rename(ctx, &machine.Rename{Dir: stage, Name: s.Name, ToDir: dir.Ino, ToName: s.Name, NoReplace: true}); err != nil {
+				return err
+			}
+			appeared++
 		}
-		_, err = fs.Rename(ctx, &machine.Rename{Dir: stage, Name: name, ToDir: dir.Ino, ToName: name, NoReplace: true})
-		return err
+		return nil
 	})
+	return appeared, err
 }
 
 const stagePrefix = ".clone-"
@@ -109,7 +119,7 @@ func Copy(ctx context.Context, source *mount.FS, snapshot, src string, fs *mount
 	if err != nil {
 		return err
 	}
-	return copyTree(ctx, source, fs, from, machine.Root, name, p)
+	return copyTrees(ctx, source, fs, []Source{{from.Ino, name}}, machine.Root, p)
 }
 
 // resolve returns what is at a clean path below a directory.
@@ -124,12 +134,18 @@ func resolve(ctx context.Context, fs *mount.FS, dir machine.Ino, at string) (*ma
 	return fs.Attr(ctx, dir)
 }
 
-// copyTree copies into a directory, durably, and by reference within one filesystem.
-func copyTree(ctx context.Context, source, fs *mount.FS, from *machine.Attr, dir machine.Ino, name string, p *Progress) error {
+// copyTrees copies into a directory, durably, and by reference within one filesystem.
+func copyTrees(ctx context.Context, source, fs *mount.FS, trees []Source, dir machine.Ino, p *Progress) error {
 	w, to := newCopier(source, fs, dir, p)
 	defer to.abandon()
-	if err := w.walk(ctx, nil, name, from); err != nil {
-		return err
+	for _, tree := range trees {
+		a, err := source.Attr(ctx, tree.Ino)
+		if err != nil {
+			return err
+		}
+		if err := w.walk(ctx, nil, tree.Name, a); err != nil {
+			return err
+		}
 	}
 	return fs.Sync(ctx)
 }

@@ -2,15 +2,10 @@ package console
 
 import (
 	"cmp"
-	"errors"
-	"io"
-	"net/http"
-	"path"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/cairn-storage/cairn/fileapi/backup"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/server/console/backend"
 	"github.com/cairn-storage/cairn/server/console/ui"
@@ -111,117 +106,26 @@ func deleteFiles(v *visit, s selection) (*action, error) {
 	}, nil
 }
 
-func renameFile(v *visit, s selection) (*action, error) {
-	name, err := s.nameField()
-	return &action{title: "Rename", fields: []ui.Field{name}, plan: func(in *input) step {
-		return v.eachFile(s, s.renamed(in), "Renamed", v.fileMove)
-	}}, err
-}
-
-func moveFiles(v *visit, s selection) (*action, error) {
-	return &action{title: "Move", intro: ui.P("If a name is taken there, nothing is moved."), fields: []ui.Field{folderField(s.folder)}, plan: func(in *input) step {
-		return v.eachFile(s, s.moved(in), "Moved", v.fileMove)
-	}}, nil
-}
-
-func copyFiles(v *visit, s selection) (*action, error) {
-	_, folder := inSnapshot(s.folder)
-	intro := ui.P("Copies keep their owners and permissions, and share the data of the originals. If a name is taken there, nothing is copied.")
-	return &action{title: "Copy", intro: intro, fields: []ui.Field{folderField(folder)}, plan: func(in *input) step {
-		r := s.moved(in)
-		return v.eachFile(s, r, "Copied", v.fileCopy).needing(func() error { return v.checkCopies(s, r.to) })
-	}}, nil
-}
-
-// eachFile chains a step for each selected key, and leads to the destination.
-func (v *visit) eachFile(s selection, r renaming, verb string, one func(from, to string) step) step {
+// placing runs steps that bring the selection to its new keys, which must be free. It leads to the destination.
+func (v *visit) placing(s selection, r renaming, verb string, steps ...step) step {
 	folder, _ := splitKey(r.of(s.keys()[0]))
-	steps := []step{{run: func() error { return v.makeFolder(folder) }}}
-	for _, key := range s.keys() {
-		x := one(key, r.of(key))
-		x.done = verb + " the selection up to " + key + "."
-		steps = append(steps, x.needing(func() error {
-			if s.contains(r.of(key)) {
-				return errOntoItself
+	prepare := step{
+		check: func() error {
+			for _, key := range s.keys() {
+				if s.contains(r.of(key)) {
+					return errOntoItself
+				}
+				if err := v.checkFree(r.of(key)); err != nil {
+					return err
+				}
 			}
-			return v.checkFree(r.of(key))
-		}))
+			return nil
+		},
+		run: func() error { return v.makeFolder(folder) },
 	}
-	whole := chain(steps...)
+	whole := chain(slices.Insert(steps, 0, prepare)...)
 	whole.done = verb + " " + s.String() + "."
 	whole.next = to(v.toFolderOf(folder).URL)
 	whole.timeout = treeTime
 	return whole
-}
-
-func (v *visit) fileMove(from, to string) step {
-	var moving backend.Name
-	move := func(to string) (err error) {
-		moving, err = v.mounted.Move(v.ctx, moving, to)
-		return cmp.Or(err, v.mounted.Sync(v.ctx))
-	}
-	return step{
-		check: func() error {
-			n, err := v.findFile(from)
-			if err != nil {
-				return err
-			}
-			if n.IsDir() && path.Dir(n.Path) != path.Dir(path.Clean(to)) { // its entry .. changes
-				err = v.mounted.Check(v.ctx, n, machine.MayWrite)
-			}
-			return cmp.Or(err, v.mounted.CheckRemoval(v.ctx, n))
-		},
-		run: func() (err error) {
-			moving, err = v.findFile(from)
-			if err != nil {
-				return err
-			}
-			return move(to)
-		},
-		undo: func() error { return move(from) },
-	}
-}
-
-func (v *visit) fileCopy(from, to string) step {
-	return step{run: func() error {
-		n, err := v.findFile(from)
-		if err != nil {
-			return err
-		}
-		err = backup.CloneInode(v.ctx, v.mounted.FS, n.Ino, to, &backup.Progress{})
-		if errors.Is(err, io.ErrUnexpectedEOF) {
-			return conflict("A file became shorter while /%s was copied. Try again, or copy from a snapshot.", n.Path)
-		}
-		return err
-	}}
-}
-
-// clonable returns the names at and below the selection, if the user can copy them.
-func (v *visit) clonable(s selection) ([]backend.Name, error) {
-	m, err := v.mount()
-	if err != nil {
-		return nil, err
-	}
-	if m.Squash || m.ReadOnly {
-		return nil, &refusal{http.StatusForbidden, "Copies keep their owners, so they need " + efs + "ClientWrite and " + efs + "ClientRootAccess."}
-	}
-	return v.walkFiles(s.keys(), maxNames, errTooManyNames)
-}
-
-// checkCopies returns an error unless the user can copy the selection, and it fits into a folder.
-func (v *visit) checkCopies(s selection, folder string) error {
-	names, err := v.clonable(s)
-	if err != nil {
-		return err
-	}
-	need := demand{BriefItems: 1} // the directory in which a copy is built
-	counted := map[machine.Ino]bool{}
-	for _, n := range names {
-		if !counted[n.Ino] {
-			need.add(demand{Bytes: int64(n.Mapped), Items: 1})
-		}
-		counted[n.Ino] = true
-	}
-	room, err := v.inspector().RoomInDirectory(v.ctx, v.part("fs"), machine.Root, folder)
-	return cmp.Or(err, need.checkAgainst(room))
 }

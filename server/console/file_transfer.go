@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -20,7 +21,7 @@ import (
 )
 
 func downloadFile(v *visit) error {
-	defer v.limit(pageTime)()
+	defer v.limit(fileTime)()
 	n, err := v.findFile(v.query("key"))
 	if err != nil {
 		return err
@@ -34,7 +35,7 @@ func downloadFile(v *visit) error {
 	})
 }
 
-// gatherFiles leaves out sockets, pipes and devices, which have no content.
+// gatherFiles leaves out unfinished uploads, and sockets, pipes and devices, which have no content.
 func gatherFiles(v *visit, keys []string) (members []member, _ error) {
 	if _, err := v.filesystem(); err != nil {
 		return nil, err
@@ -43,7 +44,7 @@ func gatherFiles(v *visit, keys []string) (members []member, _ error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, n := range names {
+	for _, n := range slices.DeleteFunc(names, backend.Name.IsUpload) {
 		m := member{key: keyOf(n), mode: os.FileMode(n.Mode).Perm(), modified: time.Unix(0, n.Mtime)}
 		switch n.Type {
 		case machine.TypeDir:

@@ -17,6 +17,9 @@ import (
 	"github.com/cairn-storage/cairn/server/console/ui"
 )
 
+// fileTime bounds the calls of a page of files. It outlasts the lease of a mount that has stopped answering.
+const fileTime = 45 * time.Second
+
 // mount opens the route's filesystem, until the visit ends.
 func (v *visit) mount() (m *backend.Mount, err error) {
 	if v.mounted == nil {
@@ -87,6 +90,7 @@ func (v *visit) readFolder(dir backend.Name) (all []entry, truncated bool, err e
 
 func listFiles(v *visit) (*ui.Page, error) {
 	return v.filesystemPage(func(f *client.Filesystem, page *ui.Page) error {
+		defer v.limit(fileTime)()
 		at := v.top().URL
 		folder := v.folder()
 		dir, err := v.findFile(folder)
@@ -132,6 +136,7 @@ func showFile(v *visit) (*ui.Page, error) {
 	if err != nil {
 		return nil, err
 	}
+	defer v.limit(fileTime)()
 	n, err := v.findFile(v.query("key"))
 	if err != nil {
 		return nil, err

@@ -30,6 +30,11 @@ func headers(m *objects.Meta) map[string]*string {
 	}
 }
 
+// IsHeader reports whether an extended attribute holds a header of a file's object.
+func IsHeader(attribute string) bool {
+	return headers(&objects.Meta{})[attribute] != nil || strings.HasPrefix(attribute, metaPrefix)
+}
+
 // xattrs returns what is kept of a file's metadata. What files do not have is refused.
 func xattrs(key string, m *objects.Meta) (out []machine.Xattr, err error) {
 	for what, given := range map[string]bool{

@@ -130,6 +130,36 @@ func TestCommandsKeepWhatButtonsKeep(t *testing.T) {
 	require.Equal(t, map[string]string{"a": "1", "b": "2", "c": "2"}, home.files(t, ""))
 }
 
+func TestEachRowOfTheTrashRestoresItself(t *testing.T) {
+	c := start(t, oneNode...)
+	home := c.root.newFilesystem(t, "home")
+	filesystem := strings.TrimSuffix(home.path, "/files")
+	home.act(t, filesystem+"/settings", "trash", "3")
+	const latin1 = "caf\xe9"
+	var links []string
+	for _, content := range []string{"first", "second", "third"} {
+		home.write(t, latin1, content)
+		home.act(t, home.on("delete", "", latin1))
+		links = append(links, home.see(t, filesystem+"/trash").link(t, "Restore"))
+	}
+	home.act(t, links[0])
+	c.shellFor(rootKey)(t, home.preview(t, links[1], "to", "pasted").Command)
+	home.refuses(t, "lists what can be restored", links[0], "to", "again")
+	require.Equal(t, map[string]string{latin1: "first", "pasted": "second"}, home.files(t, ""))
+}
+
+func TestMovesCheckTheQuotasThatTheyEnter(t *testing.T) {
+	c := start(t, oneNode...)
+	home := c.root.newFilesystem(t, "home")
+	large := strings.Repeat("x", 600<<10)
+	home.fill(t, "", map[string]string{"a": large, "b/c": large, "q/small": "1"})
+	home.act(t, strings.TrimSuffix(home.path, "/files")+"/limit?path=/q", "bytes", "1 MiB")
+	home.refuses(t, "Nothing was changed.*quota", home.on("move", "", "a", "b/"), "to", "q/new")
+	home.act(t, home.on("move", "", "b/"), "to", "q/new")
+	home.act(t, home.on("move", "q/new/", "b/"), "to", "q")
+	require.Contains(t, home.files(t, ""), "q/b/c")
+}
+
 func TestVideosCanSeek(t *testing.T) {
 	c := start(t, oneNode...)
 	for _, p := range []place{c.root.newBucket(t, "films"), c.root.newFilesystem(t, "films")} {

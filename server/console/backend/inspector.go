@@ -4,6 +4,7 @@ import (
 	"context"
 	"math"
 	"path"
+	"strings"
 
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
@@ -91,6 +92,39 @@ func (i *Inspector) RoomInBucket(ctx context.Context, b Bucket, folder string) (
 		used, _, err = i.meter.Counted(ctx, b.Owner) // S3 also goes by a partial count
 	}
 	return Room{remaining(account.Quota.Bytes, used.Bytes), remaining(account.Quota.Objects, used.Objects)}, err
+}
+
+// RoomForMove returns the room that the quotas leave which cover the folder to, but not the folder from.
+// Each is empty or ends with a slash, and to need not exist yet.
+func (i *Inspector) RoomForMove(ctx context.Context, filesystem, from, to string) (room Room, limited bool, _ error) {
+	f, err := i.files.Find(ctx, filesystem)
+	if err != nil {
+		return Room{}, false, err
+	}
+	unlimited := Room{math.MaxInt64, math.MaxInt64}
+	room = unlimited
+	for ; !strings.HasPrefix(from, to); to, _ = path.Split(strings.TrimSuffix(to, "/")) {
+		space, err := i.files.Space(ctx, f, to)
+		if store.Is(err, store.KindNotFound) {
+			continue
+		}
+		if err != nil {
+			return Room{}, false, err
+		}
+		room.Bytes = min(room.Bytes, remaining(space.Limit.Bytes, space.Used.Bytes))
+		room.Items = min(room.Items, remaining(space.Limit.Inodes, space.Used.Inodes-1)) // without the directory itself
+	}
+	return room, room != unlimited, nil
+}
+
+// UsageOf returns what a file or tree counts towards quotas.
+func (i *Inspector) UsageOf(ctx context.Context, filesystem, at string) (machine.Usage, error) {
+	f, err := i.files.Find(ctx, filesystem)
+	if err != nil {
+		return machine.Usage{}, err
+	}
+	space, err := i.files.Space(ctx, f, at)
+	return space.Used, err
 }
 
 // RoomInDirectory returns the room that the quotas of directories leave in a folder below top. The

@@ -1,10 +1,12 @@
 package backend
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"path"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -15,6 +17,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/backup"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 // actor is a mount whose helpers fail the test.
@@ -90,6 +93,15 @@ func (a actor) deleteAll(names []Name) {
 	}
 }
 
+func (a actor) clone(names ...Name) error {
+	var sources []backup.Source
+	for _, n := range names {
+		sources = append(sources, backup.Source{Ino: n.Ino, Name: n.Path + ".copy"})
+	}
+	_, err := backup.CloneAll(a.t.Context(), a.FS, sources, "", &backup.Progress{})
+	return err
+}
+
 func TestWalkADelegatedFolder(t *testing.T) {
 	withTwoMounts(t, func(t *testing.T, console, other actor) {
 		other.fill("d")
@@ -119,9 +131,9 @@ func TestWalkWhileFoldersChange(t *testing.T) {
 func TestCopyADelegatedFolder(t *testing.T) {
 	withTwoMounts(t, func(t *testing.T, console, other actor) {
 		other.fill("d/busy")
-		require.NoError(t, backup.CloneInode(t.Context(), console.FS, console.find("d").Ino, "copy", &backup.Progress{}))
-		require.Len(t, other.walk("copy"), 10)
-		require.Equal(t, "old", other.read(other.find("copy/busy/7")))
+		require.NoError(t, console.clone(console.find("d")))
+		require.Len(t, other.walk("d.copy"), 10)
+		require.Equal(t, "old", other.read(other.find("d.copy/busy/7")))
 	})
 }
 
@@ -130,8 +142,70 @@ func TestCopyARewrittenFile(t *testing.T) {
 		other.write("a", "old")
 		n := console.find("a")
 		other.write("a", "new and longer")
-		require.NoError(t, backup.CloneInode(t.Context(), console.FS, n.Ino, "copy", &backup.Progress{}))
-		require.Equal(t, "new and longer", other.read(other.find("copy")))
+		require.NoError(t, console.clone(n))
+		require.Equal(t, "new and longer", other.read(other.find("a.copy")))
+	})
+}
+
+func TestCopiesAppearTogether(t *testing.T) {
+	withTwoMounts(t, func(t *testing.T, console, other actor) {
+		other.write("a", "1")
+		other.write("deleted", "2")
+		a, deleted := console.find("a"), console.find("deleted")
+		other.deleteAll([]Name{deleted})
+		time.Sleep(untilFreed)
+		require.Error(t, console.clone(a, deleted))
+		require.Len(t, other.walk(""), 2)
+
+		_, err := other.Link(t.Context(), &machine.Link{Ino: a.Ino, Dir: machine.Root, Name: "b"})
+		require.NoError(t, err)
+		require.NoError(t, console.clone(a, console.find("b")))
+		require.Equal(t, other.find("a.copy").Ino, other.find("b.copy").Ino)
+	})
+}
+
+func TestReadJoinsNoTwoVersions(t *testing.T) {
+	old := strings.Repeat("a", 1<<20)
+	for text, want := range map[string]error{old + "appended": nil, strings.Repeat("b", 1<<20): errRewritten, "b" + old: errRewritten} {
+		withTwoMounts(t, func(t *testing.T, console, other actor) {
+			other.write("a", old)
+			var got strings.Builder
+			err := console.Read(t.Context(), console.find("a"), func(c Content) error {
+				_, err := io.CopyN(&got, c, 1000)
+				require.NoError(t, err)
+				other.write("a", text)
+				_, err = io.Copy(&got, c)
+				return err
+			})
+			require.Equal(t, want, err)
+			require.Equal(t, want == nil, got.Len() == len(old))
+		})
+	}
+}
+
+func TestNewFoldersNeverBelongToRoot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cfg := newFilesystem(t)
+		other := actor{newMount(t, cfg), t}
+		_, err := other.SetAttr(t.Context(), &machine.SetAttr{Ino: machine.Root, Set: machine.SetUID, UID: 1000})
+		require.NoError(t, err)
+		cfg.Store = &memstore.Faulty{Store: cfg.Store, BeforeDo: func(context.Context, []byte, []byte) error {
+			time.Sleep(time.Second)
+			return nil
+		}}
+		console := newMount(t, cfg)
+		made := make(chan error, 1)
+		go func() {
+			_, err := console.MakeDirs(t.Context(), "a/b")
+			made <- err
+		}()
+		for len(made) == 0 {
+			time.Sleep(300 * time.Millisecond)
+			for _, n := range other.walk("") {
+				require.EqualValues(t, 1000, n.UID, n.Path)
+			}
+		}
+		require.NoError(t, <-made)
 	})
 }
 

@@ -168,14 +168,29 @@ func (m *Mount) MakeDirs(ctx context.Context, at string) (Name, error) {
 	if err != nil {
 		return n, err
 	}
-	made, err := m.Make(ctx, &machine.Make{Caller: m.user, Dir: parent.Ino, Name: name, Type: machine.TypeDir, Mode: 0o777, Umask: 0o022, Exclusive: true})
-	if err == nil {
-		err = m.giveTo(ctx, &made.Attr, parent.Attr)
-	}
+	err = m.makeDir(ctx, parent.Attr, name)
 	if err != nil && store.ReasonOf(err) != machine.ReasonExists { // another upload was faster
 		return n, about(at, err)
 	}
 	return m.Find(ctx, at)
+}
+
+// makeDir lets root act as the parent's owner, so that no other upload sees a directory of root and
+// passes that owner on.
+func (m *Mount) makeDir(ctx context.Context, parent *machine.Attr, name string) error {
+	request := machine.Make{Caller: m.user, Dir: parent.Ino, Name: name, Type: machine.TypeDir, Mode: 0o777, Umask: 0o022, Exclusive: true}
+	if m.user.UID == 0 {
+		asOwner := request
+		asOwner.Caller = machine.Caller{UID: parent.UID, GID: parent.GID}
+		if _, err := m.Make(ctx, &asOwner); store.ReasonOf(err) != machine.ReasonAccess {
+			return err
+		}
+	}
+	made, err := m.Make(ctx, &request)
+	if err != nil {
+		return err
+	}
+	return m.giveTo(ctx, &made.Attr, parent)
 }
 
 // giveTo gives a new inode the owner of another, so that a user's directory gets no files of root.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"syscall"
 	"time"
@@ -53,7 +54,57 @@ func (m *Mount) openContent(ctx context.Context, n Name) (Content, error) {
 		return Content{}, cmp.Or(err, f.Close())
 	}
 	etag := fmt.Sprintf(`"%d-%d"`, uint64(now.Ino), now.Data)
-	return Content{io.NewSectionReader(openFile{ctx, f}, 0, int64(now.Size)), etag, f}, nil
+	checked := &checkedFile{openFile: openFile{ctx, f}, fs: m.FS, opened: *now}
+	return Content{io.NewSectionReader(checked, 0, int64(now.Size)), etag, f}, nil
+}
+
+var errRewritten = store.Errorf(store.KindConflict, "read file", "the file was rewritten while it was read; try again, or read it from a snapshot")
+
+// checkedFile withholds a file's last bytes if those before them have changed since they were read. A
+// file that only grows passes.
+type checkedFile struct {
+	openFile
+	fs     *mount.FS
+	opened machine.Attr
+
+	start, end int64  // of the latest consecutive reads
+	sum        uint32 // of their bytes
+}
+
+func (f *checkedFile) ReadAt(p []byte, off int64) (int, error) {
+	n, err := f.openFile.ReadAt(p, off)
+	if err != nil {
+		return 0, err
+	}
+	if off != f.end {
+		f.start = off
+		f.sum = 0
+	}
+	f.end = off + int64(n)
+	f.sum = crc32.Update(f.sum, crc32.IEEETable, p)
+	if f.start < off && f.end == int64(f.opened.Size) {
+		if err := f.verify(); err != nil {
+			return 0, err
+		}
+	}
+	return n, nil
+}
+
+func (f *checkedFile) verify() error {
+	ctx, cancel := context.WithTimeout(f.ctx, ioTime)
+	defer cancel()
+	now, err := f.fs.Attr(ctx, f.opened.Ino)
+	if err != nil || now.Data == f.opened.Data {
+		return err
+	}
+	again := crc32.NewIEEE()
+	if _, err := io.Copy(again, io.NewSectionReader(f.openFile, f.start, f.end-f.start)); err != nil {
+		return err
+	}
+	if again.Sum32() != f.sum {
+		return errRewritten
+	}
+	return nil
 }
 
 func notRegular(at string) error {

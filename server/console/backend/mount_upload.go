@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/server/filebucket"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -81,7 +82,7 @@ func (m *Mount) copyUserXattrs(ctx context.Context, to, from machine.Ino) error 
 		return err
 	}
 	for _, x := range all.List {
-		if !strings.HasPrefix(x.Name, "user.") {
+		if !strings.HasPrefix(x.Name, "user.") || filebucket.IsHeader(x.Name) { // headers describe the old bytes
 			continue
 		}
 		value, err := m.Xattr(ctx, &m.user, from, x.Name)
@@ -182,6 +183,11 @@ const uploadLife = 24 * time.Hour
 
 var uploadName = regexp.MustCompile(`^\.upload-[A-Z2-7]{26}$`)
 
+// IsUpload reports whether it is the temporary file of an upload.
+func (n Name) IsUpload() bool {
+	return n.Type == machine.TypeFile && uploadName.MatchString(path.Base(n.Path))
+}
+
 // RemoveExpired removes the temporary files of expired uploads from this one's directory, as far as
 // the user may.
 func (u Upload) RemoveExpired(ctx context.Context, now time.Time) error {
@@ -193,7 +199,7 @@ func (u Upload) RemoveExpired(ctx context.Context, now time.Time) error {
 	}
 	m.remover.Creates = true // no restore brings them back
 	return m.List(ctx, dir, func(n Name) error {
-		expired := n.Type == machine.TypeFile && uploadName.MatchString(path.Base(n.Path)) && now.Sub(time.Unix(0, n.Ctime)) > uploadLife
+		expired := n.IsUpload() && now.Sub(time.Unix(0, n.Ctime)) > uploadLife
 		if !expired || m.CheckRemoval(ctx, n) != nil {
 			return nil
 		}

@@ -52,6 +52,17 @@ func TestUploadKeepsUserAttributes(t *testing.T) {
 	require.Equal(t, "red", string(value))
 }
 
+func TestUploadDropsTheOldHeaders(t *testing.T) {
+	m := newMount(t, newFilesystem(t))
+	for _, name := range []string{"user.content-encoding", "user.x-amz-meta-md5"} {
+		_, err := m.SetXattr(t.Context(), &machine.SetXattr{Ino: upload(t, m, "a"), Name: name, Value: []byte("old")})
+		require.NoError(t, err)
+		all, err := m.Xattrs(t.Context(), &m.user, upload(t, m, "a"))
+		require.NoError(t, err)
+		require.Empty(t, all.List)
+	}
+}
+
 func TestOnlyExpiredUploadsAreRemoved(t *testing.T) {
 	m := newMount(t, newFilesystem(t))
 	has := func(name string) bool {
