@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"path"
+	"slices"
 
 	"golang.org/x/sys/unix"
 
@@ -50,32 +52,66 @@ func (w *walker) walk(ctx context.Context, dir []string, name string, a *machine
 	if err := w.inode(ctx, name, a); err != nil {
 		return fmt.Errorf("copy %q: %w", path.Join(at...), err)
 	}
-	for after, more := uint64(0), a.Type == machine.TypeDir; more; {
-		page, err := w.fs.Entries(ctx, a.Ino, after, pageSize, a.Ino.Past())
+	if a.Type == machine.TypeDir {
+		entries := w.liveEntries
+		if a.Ino.Past() {
+			entries = w.snapshotEntries
+		}
+		if err := entries(ctx, at, a.Ino); err != nil {
+			return err
+		}
+	}
+	return w.emit(ctx, &record{kind: kindEnd})
+}
+
+// list visits the entries of a directory. Only those of a snapshot have attributes.
+func (w *walker) list(ctx context.Context, at []string, dir machine.Ino, visit func(machine.Entry) error) error {
+	for after, more := uint64(0), true; more; {
+		page, err := w.fs.Entries(ctx, dir, after, pageSize, dir.Past())
 		if err != nil {
 			return fmt.Errorf("list %q: %w", path.Join(at...), err)
 		}
 		for _, e := range page.List {
-			if err := w.entry(ctx, at, a.Ino, e); err != nil {
+			if err := visit(e); err != nil {
 				return err
 			}
 			after = e.Cookie
 		}
 		more = !page.End
 	}
-	return w.emit(ctx, &record{kind: kindEnd})
+	return nil
 }
 
-// entry walks an entry of a directory. Outside a snapshot, it may have changed or gone since it was listed.
-func (w *walker) entry(ctx context.Context, at []string, dir machine.Ino, e machine.Entry) error {
-	if dir.Past() {
-		return w.walk(ctx, at, e.Name, e.Attr)
-	}
-	a, err := lookup(ctx, w.fs, dir, e.Name)
-	if err != nil || a == nil {
+func (w *walker) snapshotEntries(ctx context.Context, at []string, dir machine.Ino) error {
+	return w.list(ctx, at, dir, func(e machine.Entry) error { return w.walk(ctx, at, e.Name, e.Attr) })
+}
+
+// liveEntries walks a directory that others may change. An entry that is renamed meanwhile keeps its old name.
+func (w *walker) liveEntries(ctx context.Context, at []string, dir machine.Ino) error {
+	inodes := map[string]machine.Ino{} // a name that is made again can be on two pages
+	err := w.list(ctx, at, dir, func(e machine.Entry) error {
+		inodes[e.Name] = e.Ino
+		return nil
+	})
+	if err != nil {
 		return err
 	}
-	return w.walk(ctx, at, e.Name, a)
+	for _, name := range slices.Sorted(maps.Keys(inodes)) {
+		a, err := w.fs.Attr(ctx, inodes[name])
+		if store.ReasonOf(err) == machine.ReasonStale || err == nil && a.Links == 0 { // deleted or replaced
+			a, err = lookup(ctx, w.fs, dir, name)
+		}
+		if err != nil {
+			return err
+		}
+		if a == nil {
+			continue
+		}
+		if err := w.walk(ctx, at, name, a); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // inode emits the begin of an inode, and its data.
