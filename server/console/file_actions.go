@@ -9,6 +9,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/server/console/backend"
 	"github.com/cairn-storage/cairn/server/console/ui"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (
@@ -92,17 +93,28 @@ func deleteFiles(v *visit, s selection) (*action, error) {
 		}
 		return err
 	}
+	deleted := 0
+	progress := func() string { return "Deleted " + ui.Count(deleted) + " of " + ui.Counted(len(names), "name") }
 	run := func() error {
-		for i, n := range slices.Backward(names) {
-			if err := v.mounted.Delete(v.ctx, n); err != nil {
-				return after("Deleted "+ui.Count(len(names)-1-i)+" of "+ui.Counted(len(names), "name"), err)
+		for _, n := range slices.Backward(names) {
+			switch err := v.mounted.Delete(v.ctx, n); {
+			case err == nil:
+				deleted++
+			case store.ReasonOf(err) != machine.ReasonName:
+				return after(progress(), err)
 			}
 		}
 		return v.mounted.Sync(v.ctx)
 	}
+	summary := func() string {
+		if deleted < len(names) {
+			return progress() + ". Someone else moved or deleted the rest meanwhile."
+		}
+		return "Deleted " + s.String() + "."
+	}
 	return &action{
 		title: "Delete", loss: "The selected files and folders are deleted, with all that is in them. They can be restored only from a snapshot, or if the trash is on.",
-		plan: fixed(step{done: "Deleted " + s.String() + ".", timeout: treeTime, check: check, run: run}),
+		plan: fixed(step{summary: summary, timeout: treeTime, check: check, run: run}),
 	}, nil
 }
 

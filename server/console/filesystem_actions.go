@@ -137,8 +137,14 @@ func restoreFile(v *visit) (*action, error) {
 			plan: func(in *input) step {
 				req.To = when(in.text("to") != "", path.Join("/", in.text("to")))
 				at := cmp.Or(req.To, req.Path)
-				return step{command: sh("cairn fs restore", f.Name, req.Path, flag("--id", req.ID), flag("--to", req.To)), done: "Restored " + at + ".", run: func() error {
-					err := unlessUncertain(v.Admin.RestoreFile(v.ctx, f.ID, req))
+				command := sh("cairn fs restore", f.Name, req.Path, flag("--id", req.ID), flag("--to", req.To))
+				var restored *client.RestoredFiles
+				summary := func() string {
+					return "Restored " + at + "." + when(restored.Left > 0, " The trash still has "+ui.Counted(restored.Left, "other name")+" from below it.")
+				}
+				return step{command: command, summary: summary, run: func() (err error) {
+					restored, err = v.Admin.RestoreFile(v.ctx, f.ID, req)
+					err = unlessUncertain(restored, err)
 					if client.IsKind(err, client.KindExists) {
 						return conflict("%s already exists. Enter another path, or rename what is there.", at)
 					}

@@ -158,6 +158,10 @@ func TestMovesCheckTheQuotasThatTheyEnter(t *testing.T) {
 	home.act(t, home.on("move", "", "b/"), "to", "q/new")
 	home.act(t, home.on("move", "q/new/", "b/"), "to", "q")
 	require.Contains(t, home.files(t, ""), "q/b/c")
+
+	require.NoError(t, c.api.UpdateFileLimits(t.Context(), "home", client.FileLimitsUpdate{Path: "/q/new", MaxInodes: new(uint64(1))}))
+	home.refuses(t, "Nothing was changed.*quota", home.on("move", "q/", "small"), "to", "q/new/deeper")
+	home.act(t, home.on("move", "q/", "small"), "to", "q/new")
 }
 
 func TestVideosCanSeek(t *testing.T) {

@@ -103,16 +103,18 @@ func (i *Inspector) RoomForMove(ctx context.Context, filesystem, from, to string
 	}
 	unlimited := Room{math.MaxInt64, math.MaxInt64}
 	room = unlimited
+	var missing uint64 // folders that the move creates
 	for ; !strings.HasPrefix(from, to); to, _ = path.Split(strings.TrimSuffix(to, "/")) {
 		space, err := i.files.Space(ctx, f, to)
 		if store.Is(err, store.KindNotFound) {
+			missing++
 			continue
 		}
 		if err != nil {
 			return Room{}, false, err
 		}
 		room.Bytes = min(room.Bytes, remaining(space.Limit.Bytes, space.Used.Bytes))
-		room.Items = min(room.Items, remaining(space.Limit.Inodes, space.Used.Inodes-1)) // without the directory itself
+		room.Items = min(room.Items, remaining(space.Limit.Inodes, missing+space.Used.Inodes-1)) // without the directory itself
 	}
 	return room, room != unlimited, nil
 }

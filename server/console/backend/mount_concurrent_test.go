@@ -16,6 +16,7 @@ import (
 
 	"github.com/cairn-storage/cairn/fileapi/backup"
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/mount"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
 )
@@ -35,6 +36,15 @@ func withTwoMounts(t *testing.T, test func(t *testing.T, console, other actor)) 
 		cfg.Lease = 0
 		test(t, actor{newMount(t, cfg), t}, actor{newMount(t, cfg), t})
 	})
+}
+
+// slowed makes each command of a mount take a second.
+func slowed(cfg mount.Config) mount.Config {
+	cfg.Store = &memstore.Faulty{Store: cfg.Store, BeforeDo: func(context.Context, []byte, []byte) error {
+		time.Sleep(time.Second)
+		return nil
+	}}
+	return cfg
 }
 
 func (a actor) find(at string) Name {
@@ -147,6 +157,37 @@ func TestCopyARewrittenFile(t *testing.T) {
 	})
 }
 
+func TestCopyWhileEntriesChange(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cfg := newFilesystem(t)
+		console, other := actor{newMount(t, slowed(cfg)), t}, actor{newMount(t, cfg), t}
+		for i := range 600 { // more than a page
+			other.write(fmt.Sprintf("d/%03d", i), "old")
+		}
+		sources := []backup.Source{{Ino: console.find("d").Ino, Name: "copy"}}
+		var progress backup.Progress
+		copied := make(chan error)
+		go func() {
+			_, err := backup.CloneAll(t.Context(), console.FS, sources, "", &progress)
+			copied <- err
+		}()
+		for progress.Inodes.Load() < 3 {
+			time.Sleep(100 * time.Millisecond)
+		}
+		other.move("d/000", "d/000~")
+		other.write("d/000", "saved")
+		other.move("d/500", "d/renamed")
+		other.write("d/501", "new and longer")
+		other.deleteAll([]Name{other.find("d/502"), other.find("d/503")})
+		other.write("d/502", "replaced")
+		require.NoError(t, <-copied)
+		require.Len(t, other.walk("copy"), 1+599)
+		for name, want := range map[string]string{"000": "old", "500": "old", "501": "new and longer", "502": "replaced"} {
+			require.Equal(t, want, other.read(other.find("copy/"+name)), name)
+		}
+	})
+}
+
 func TestCopiesAppearTogether(t *testing.T) {
 	withTwoMounts(t, func(t *testing.T, console, other actor) {
 		other.write("a", "1")
@@ -189,11 +230,7 @@ func TestNewFoldersNeverBelongToRoot(t *testing.T) {
 		other := actor{newMount(t, cfg), t}
 		_, err := other.SetAttr(t.Context(), &machine.SetAttr{Ino: machine.Root, Set: machine.SetUID, UID: 1000})
 		require.NoError(t, err)
-		cfg.Store = &memstore.Faulty{Store: cfg.Store, BeforeDo: func(context.Context, []byte, []byte) error {
-			time.Sleep(time.Second)
-			return nil
-		}}
-		console := newMount(t, cfg)
+		console := newMount(t, slowed(cfg))
 		made := make(chan error, 1)
 		go func() {
 			_, err := console.MakeDirs(t.Context(), "a/b")
@@ -214,19 +251,32 @@ func TestDeleteLeavesWhatWasMovedAway(t *testing.T) {
 		other.fill("tmp/job")
 		names := console.walk("tmp")
 		other.move("tmp/job", "results")
-		console.deleteAll(names)
+		for _, n := range names[1:] {
+			require.Equal(t, machine.ReasonName, store.ReasonOf(console.Delete(t.Context(), n)), n.Path)
+		}
+		other.fill("tmp/job")
+		require.Equal(t, store.KindConflict, store.KindOf(console.Delete(t.Context(), names[2])))
 		require.Len(t, other.walk("results"), 9)
-		require.Len(t, other.walk(""), 10)
+		require.Len(t, other.walk("tmp/job"), 9)
 	})
 }
 
-func TestAReplacementIsNeitherDeletedNorMoved(t *testing.T) {
+func TestDeleteGoesOnAfterASave(t *testing.T) {
+	withTwoMounts(t, func(t *testing.T, console, other actor) {
+		other.fill("d")
+		names := console.walk("d")
+		upload(t, other.Mount, "d/3")
+		console.deleteAll(names)
+		require.Len(t, other.walk(""), 1)
+	})
+}
+
+func TestAReplacementIsNotMoved(t *testing.T) {
 	withTwoMounts(t, func(t *testing.T, console, other actor) {
 		other.write("a", "old")
 		n := console.move("a", "b")
 		other.move("b", "b.1")
 		other.write("b", "new")
-		require.Equal(t, store.KindConflict, store.KindOf(console.Delete(t.Context(), n)))
 		_, err := console.Move(t.Context(), n, "a")
 		require.Equal(t, store.KindConflict, store.KindOf(err))
 		require.Equal(t, "new", other.read(other.find("b")))

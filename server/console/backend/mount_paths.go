@@ -72,16 +72,20 @@ func (m *Mount) Has(ctx context.Context, at string) (bool, error) {
 	return err == nil, err
 }
 
-// CheckSame returns an error unless a path still leads to the same inode in the same directory.
-func (m *Mount) CheckSame(ctx context.Context, n Name) error {
+// checkSame returns an error unless a path still leads to the same inode in the same directory.
+func (m *Mount) checkSame(ctx context.Context, n Name) error {
 	now, err := m.Find(ctx, n.Path)
 	if err != nil {
 		return err
 	}
 	if now.Ino != n.Ino || n.Dir != nil && now.Dir.Ino != n.Dir.Ino {
-		return store.Errorf(store.KindConflict, "find file", "/%s was replaced meanwhile; select it again", n.Path)
+		return replacedMeanwhile(n.Path)
 	}
 	return nil
+}
+
+func replacedMeanwhile(at string) error {
+	return store.Errorf(store.KindConflict, "find file", "/%s was replaced meanwhile; select it again", at)
 }
 
 // Check returns an error unless the user has an access.
@@ -151,7 +155,7 @@ func (m *Mount) Walk(ctx context.Context, n Name, visit func(Name) error) error 
 		return err
 	}
 	err = m.List(ctx, n, func(child Name) error { return m.Walk(ctx, child, visit) })
-	if store.ReasonOf(err) == machine.ReasonStale && store.ReasonOf(m.CheckSame(ctx, n)) == machine.ReasonName {
+	if store.ReasonOf(err) == machine.ReasonStale && store.ReasonOf(m.checkSame(ctx, n)) == machine.ReasonName {
 		return nil // removed meanwhile, so it was empty
 	}
 	return err
@@ -209,23 +213,27 @@ func (m *Mount) Move(ctx context.Context, n Name, to string) (Name, error) {
 	if err != nil {
 		return Name{}, err
 	}
-	if err := m.CheckSame(ctx, n); err != nil {
+	if err := m.checkSame(ctx, n); err != nil {
 		return Name{}, err
 	}
 	_, err = m.Rename(ctx, &machine.Rename{Caller: m.user, Dir: n.Dir.Ino, Name: path.Base(n.Path), ToDir: dir.Ino, ToName: name, NoReplace: true})
 	return Name{n.Attr, above + name, dir.Attr}, about(to, err)
 }
 
-// Delete removes a file or an empty directory, unless it has left its path. To the trash, all deletions
-// of a mount are one removal.
+// Delete removes a file or an empty directory, if its path still leads through the same directory. If
+// the path is gone, the error is [machine.ReasonName]. To the trash, all deletions of a mount are one removal.
 func (m *Mount) Delete(ctx context.Context, n Name) error {
-	if err := m.CheckSame(ctx, n); err != nil {
-		return unlessGone(err)
+	now, err := m.Find(ctx, n.Path)
+	if err != nil {
+		return err
+	}
+	if now.Dir.Ino != n.Dir.Ino {
+		return replacedMeanwhile(path.Dir(n.Path))
 	}
 	m.remover.Listed = 1
 	m.remover.Step = max(m.remover.Step, m.remover.Listed) + 1
-	_, err := m.Remove(ctx, &machine.Remove{Caller: m.user, Dir: n.Dir.Ino, Name: path.Base(n.Path), Directory: n.IsDir(), Remover: m.remover})
-	return unlessGone(about(n.Path, err))
+	_, err = m.Remove(ctx, &machine.Remove{Caller: m.user, Dir: n.Dir.Ino, Name: path.Base(n.Path), Directory: n.IsDir(), Remover: m.remover})
+	return about(n.Path, err)
 }
 
 func unlessGone(err error) error {

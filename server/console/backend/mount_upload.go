@@ -103,7 +103,7 @@ func (m *Mount) copyPermissions(ctx context.Context, to, old *machine.Attr) erro
 	if err != nil && store.ReasonOf(err) != machine.ReasonXattr {
 		return err
 	}
-	if err := m.giveTo(ctx, to, old); err != nil {
+	if err := m.copyOwner(ctx, to, old); err != nil {
 		return err
 	}
 	_, err = m.SetXattr(ctx, &machine.SetXattr{Caller: m.user, Ino: to.Ino, Name: name, Value: acl, Remove: len(acl) == 0})
@@ -111,6 +111,18 @@ func (m *Mount) copyPermissions(ctx context.Context, to, old *machine.Attr) erro
 		return err
 	}
 	_, err = m.SetAttr(ctx, &machine.SetAttr{Caller: m.user, Ino: to.Ino, Set: machine.SetMode, Mode: old.Mode & 0o777})
+	return err
+}
+
+// copyOwner gives a file the owner and group of the one that it replaces.
+func (m *Mount) copyOwner(ctx context.Context, to, old *machine.Attr) error {
+	if m.user.UID == 0 || to.GID == old.GID {
+		return m.giveTo(ctx, to, old)
+	}
+	if !m.user.In(old.GID) {
+		return store.Errorf(store.KindDenied, "replace file", "the file would lose its group %d; replacing it needs elasticfilesystem:ClientRootAccess", old.GID)
+	}
+	_, err := m.SetAttr(ctx, &machine.SetAttr{Caller: m.user, Ino: to.Ino, Set: machine.SetGID, GID: old.GID})
 	return err
 }
 
@@ -203,7 +215,7 @@ func (u Upload) RemoveExpired(ctx context.Context, now time.Time) error {
 		if !expired || m.CheckRemoval(ctx, n) != nil {
 			return nil
 		}
-		return m.Delete(ctx, n)
+		return unlessGone(m.Delete(ctx, n))
 	})
 }
 
@@ -216,5 +228,5 @@ func (u Upload) Abort(ctx context.Context) error {
 		return err
 	}
 	u.Mount.remover.Creates = true // no restore brings it back
-	return cmp.Or(u.Mount.Delete(ctx, n), u.Mount.Sync(ctx))
+	return cmp.Or(unlessGone(u.Mount.Delete(ctx, n)), u.Mount.Sync(ctx))
 }

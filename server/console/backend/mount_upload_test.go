@@ -63,6 +63,17 @@ func TestUploadDropsTheOldHeaders(t *testing.T) {
 	}
 }
 
+func TestUploadNeverChangesTheGroup(t *testing.T) {
+	m := newMount(t, newFilesystem(t))
+	for _, ino := range []machine.Ino{machine.Root, upload(t, m, "a")} {
+		_, err := m.SetAttr(t.Context(), &machine.SetAttr{Ino: ino, Set: machine.SetUID | machine.SetGID, UID: 65534, GID: 50})
+		require.NoError(t, err)
+	}
+	m.user = machine.Caller{UID: 65534, GID: 65534}
+	u := Upload{Mount: m, Path: "a", ID: rand.Text()}
+	require.ErrorContains(t, u.Begin(t.Context()), "would lose its group 50")
+}
+
 func TestOnlyExpiredUploadsAreRemoved(t *testing.T) {
 	m := newMount(t, newFilesystem(t))
 	has := func(name string) bool {
