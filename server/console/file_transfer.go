@@ -28,9 +28,7 @@ func downloadFile(v *visit) error {
 	}
 	return v.mounted.Read(v.r.Context(), n, func(content backend.Content) error {
 		v.describeContent(path.Base(n.Path), "")
-		v.w.Header().Set("ETag", content.ETag)
-		// It sends the length, so a browser notices a read that fails.
-		http.ServeContent(paced{v}, v.r, "", time.Time{}, content)
+		content.Serve(paced{v}, v.r)
 		return nil
 	})
 }

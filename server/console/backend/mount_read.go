@@ -6,6 +6,9 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"net/http"
+	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -17,8 +20,33 @@ import (
 // Content is the bytes of an open file, up to the size that it had when it was opened.
 type Content struct {
 	*io.SectionReader
-	ETag string
-	file mount.File
+	checked *checkedFile
+}
+
+// Serve answers a request for the file or one range of it. It sends the length, so a client notices a read that fails.
+func (c Content) Serve(w http.ResponseWriter, r *http.Request) {
+	if strings.Contains(r.Header.Get("Range"), ",") { // only consecutive reads are checked, so send the whole file
+		r = r.Clone(r.Context())
+		r.Header.Del("Range")
+	}
+	opened := c.checked.opened
+	w.Header().Set("ETag", fmt.Sprintf(`"%d-%d"`, uint64(opened.Ino), opened.Data))
+	conditional := r.Header.Get("If-Range") != "" || r.Header.Get("If-Match") != ""
+	http.ServeContent(checkedResponse{w, c.checked, conditional}, r, "", time.Time{}, c)
+}
+
+// checkedResponse tells a checkedFile what the response's headers promise, before the body is read.
+type checkedResponse struct {
+	http.ResponseWriter
+	file        *checkedFile
+	conditional bool
+}
+
+func (w checkedResponse) WriteHeader(status int) {
+	w.file.length, _ = strconv.ParseInt(w.Header().Get("Content-Length"), 10, 64) // an error response has none
+	w.file.resumed = w.conditional && status == http.StatusPartialContent
+	w.file.restart(0) // forget the read that detects the content type
+	w.ResponseWriter.WriteHeader(status)
 }
 
 // Read calls use with the bytes of a regular file. If that is deleted, it reads what has its path now.
@@ -34,7 +62,7 @@ func (m *Mount) Read(ctx context.Context, n Name, use func(Content) error) error
 	if err != nil {
 		return about(n.Path, err)
 	}
-	defer content.file.Close()
+	defer content.checked.file.Close()
 	return use(content)
 }
 
@@ -53,19 +81,21 @@ func (m *Mount) openContent(ctx context.Context, n Name) (Content, error) {
 	if err != nil {
 		return Content{}, cmp.Or(err, f.Close())
 	}
-	etag := fmt.Sprintf(`"%d-%d"`, uint64(now.Ino), now.Data)
 	checked := &checkedFile{openFile: openFile{ctx, f}, fs: m.FS, opened: *now}
-	return Content{io.NewSectionReader(checked, 0, int64(now.Size)), etag, f}, nil
+	return Content{io.NewSectionReader(checked, 0, int64(now.Size)), checked}, nil
 }
 
 var errRewritten = store.Errorf(store.KindConflict, "read file", "the file was rewritten while it was read; try again, or read it from a snapshot")
 
-// checkedFile withholds a file's last bytes if those before them have changed since they were read. A
-// file that only grows passes.
+// checkedFile withholds the last bytes of a file or range if those before them have changed since they
+// were read. A file that only grows passes.
 type checkedFile struct {
 	openFile
 	fs     *mount.FS
 	opened machine.Attr
+
+	length  int64 // of the requested range, or 0
+	resumed bool  // the client has other bytes of this version, so any change fails
 
 	start, end int64  // of the latest consecutive reads
 	sum        uint32 // of their bytes
@@ -77,17 +107,23 @@ func (f *checkedFile) ReadAt(p []byte, off int64) (int, error) {
 		return 0, err
 	}
 	if off != f.end {
-		f.start = off
-		f.sum = 0
+		f.restart(off)
 	}
 	f.end = off + int64(n)
 	f.sum = crc32.Update(f.sum, crc32.IEEETable, p)
-	if f.start < off && f.end == int64(f.opened.Size) {
+	last := f.end == int64(f.opened.Size) || f.end-f.start == f.length
+	if last && (f.start < off || f.resumed) {
 		if err := f.verify(); err != nil {
 			return 0, err
 		}
 	}
 	return n, nil
+}
+
+func (f *checkedFile) restart(off int64) {
+	f.start = off
+	f.end = off
+	f.sum = 0
 }
 
 func (f *checkedFile) verify() error {
@@ -96,6 +132,9 @@ func (f *checkedFile) verify() error {
 	now, err := f.fs.Attr(ctx, f.opened.Ino)
 	if err != nil || now.Data == f.opened.Data {
 		return err
+	}
+	if f.resumed {
+		return errRewritten
 	}
 	again := crc32.NewIEEE()
 	if _, err := io.Copy(again, io.NewSectionReader(f.openFile, f.start, f.end-f.start)); err != nil {
