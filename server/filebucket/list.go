@@ -21,6 +21,9 @@ func (b *bucket) List(ctx context.Context, _ store.NS, l objects.List) (*objects
 			return nil, refused(err)
 		}
 		for i := range got.List {
+			if uploading(&got.List[i]) {
+				continue
+			}
 			if n++; n > l.Max {
 				page.More = true
 				return page, nil

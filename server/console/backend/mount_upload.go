@@ -6,7 +6,6 @@ import (
 	"io"
 	"net/url"
 	"path"
-	"regexp"
 	"strings"
 	"syscall"
 	"time"
@@ -24,7 +23,7 @@ type Upload struct {
 	Ino      machine.Ino // of the temporary file; Begin sets it
 }
 
-func (u Upload) name() string { return ".upload-" + url.PathEscape(u.ID) }
+func (u Upload) name() string { return filebucket.TemporaryPrefix + url.PathEscape(u.ID) }
 
 func (u Upload) find(ctx context.Context) (Name, error) {
 	above, _ := path.Split(u.Path)
@@ -190,14 +189,9 @@ func (u Upload) publish(ctx context.Context, size int64) error {
 	return about(u.Path, err)
 }
 
-// uploadLife is how long an upload may pause. No session lasts as long.
-const uploadLife = 24 * time.Hour
-
-var uploadName = regexp.MustCompile(`^\.upload-[A-Z2-7]{26}$`)
-
 // IsUpload reports whether it is the temporary file of an upload.
 func (n Name) IsUpload() bool {
-	return n.Type == machine.TypeFile && uploadName.MatchString(path.Base(n.Path))
+	return n.Type == machine.TypeFile && filebucket.IsTemporary(n.Path)
 }
 
 // RemoveExpired removes the temporary files of expired uploads from this one's directory, as far as
@@ -211,7 +205,7 @@ func (u Upload) RemoveExpired(ctx context.Context, now time.Time) error {
 	}
 	m.remover.Creates = true // no restore brings them back
 	return m.List(ctx, dir, func(n Name) error {
-		expired := n.IsUpload() && now.Sub(time.Unix(0, n.Ctime)) > uploadLife
+		expired := n.IsUpload() && now.Sub(time.Unix(0, n.Ctime)) > filebucket.TemporaryLife
 		if !expired || m.CheckRemoval(ctx, n) != nil {
 			return nil
 		}

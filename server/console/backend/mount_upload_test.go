@@ -12,6 +12,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/fileapi/mount"
+	"github.com/cairn-storage/cairn/server/filebucket"
 	"github.com/cairn-storage/cairn/store/memstore"
 )
 
@@ -83,9 +84,9 @@ func TestOnlyExpiredUploadsAreRemoved(t *testing.T) {
 	}
 	upload(t, m, "d/.upload-notes")
 	u := begin(t, m, "d/a")
-	require.NoError(t, u.RemoveExpired(t.Context(), time.Now().Add(uploadLife/2)))
+	require.NoError(t, u.RemoveExpired(t.Context(), time.Now().Add(filebucket.TemporaryLife/2)))
 	require.True(t, has(u.name()))
-	require.NoError(t, u.RemoveExpired(t.Context(), time.Now().Add(2*uploadLife)))
+	require.NoError(t, u.RemoveExpired(t.Context(), time.Now().Add(2*filebucket.TemporaryLife)))
 	require.False(t, has(u.name()))
 	require.True(t, has(".upload-notes"))
 	require.Error(t, u.Complete(t.Context(), 0))
