@@ -69,17 +69,10 @@ func CloneAll(ctx context.Context, fs *mount.FS, sources []Source, directory str
 	return appeared, err
 }
 
-const stagePrefix = ".clone-"
-
-// IsStage reports whether an entry of the trash is a directory in which a copy was built.
-func IsStage(r *machine.Removal) bool {
-	return r.Remover.Creates && r.Attr.Type == machine.TypeDir && strings.HasPrefix(r.Name, stagePrefix)
-}
-
 // staged calls build with a new directory .clone-… in dir, whose path is at. It then removes the directory
 // with what is left in it.
 func staged(ctx context.Context, fs *mount.FS, dir machine.Ino, at string, build func(stage machine.Ino, at string) error) error {
-	name := stagePrefix + rand.Text()[:10]
+	name := machine.ScratchPrefix + rand.Text()[:10]
 	stage, err := fs.Make(ctx, &machine.Make{Dir: dir, Name: name, Type: machine.TypeDir, Mode: private})
 	if err != nil {
 		return err

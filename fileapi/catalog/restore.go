@@ -75,7 +75,7 @@ type RestoredName struct {
 // in the trash, from where a restore with At takes it. Once begun, it goes on after ctx has ended.
 func (c *Catalog) Restore(ctx context.Context, f *Filesystem, o RestoreOptions) (*Restored, error) {
 	if o.ID != "" && !o.At.IsZero() {
-		return nil, store.Errorf(store.KindInvalid, "restore", "an ID selects one removal, and a time all since then; give only one of them")
+		return nil, store.Errorf(store.KindInvalid, "restore", "give either the ID of a trash entry or a time, not both")
 	}
 	o.Path = path.Join("/", o.Path)
 	o.To = path.Join("/", cmp.Or(o.To, o.Path))

@@ -219,7 +219,7 @@ func (p *restorePlan) lastRemoval(ctx context.Context) ([]*Removed, error) {
 	p.Restored.At = r.began
 	p.uncertain = r.uncertain
 	p.Guessed = len(r.undone) > 1 && slices.ContainsFunc(r.undone, func(x *Removed) bool { return !identified(x) })
-	p.Left = len(tree) - len(r.undone)
+	p.Left = countListed(tree) - countListed(r.undone)
 	for _, x := range r.doubtful {
 		p.doubtful = append(p.doubtful, doubt{x, reasonEarlier})
 	}
@@ -227,6 +227,16 @@ func (p *restorePlan) lastRemoval(ctx context.Context) ([]*Removed, error) {
 		p.warnOfExpiry()
 	}
 	return r.undone, nil
+}
+
+// countListed counts the entries that a listing of the trash shows.
+func countListed(entries []*Removed) (n int) {
+	for _, x := range entries {
+		if !x.IsScratch() {
+			n++
+		}
+	}
+	return n
 }
 
 // deletedSince chooses the deletions at and below the path since the time, except those of temporary files.

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/client"
-	"github.com/cairn-storage/cairn/fileapi/backup"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/store"
@@ -63,7 +62,7 @@ func (h fileHandler) filesystemTrash(r *http.Request, f *catalog.Filesystem) (an
 	out := []client.TrashEntry{}
 	for i := range all {
 		x := &all[i]
-		if backup.IsStage(&x.Removal) {
+		if x.IsScratch() {
 			continue
 		}
 		out = append(out, client.TrashEntry{ID: x.ID(), Path: x.Path, Type: x.Attr.Type.String(), Bytes: x.Attr.Mapped, Removed: x.Removed.Std()})

@@ -148,6 +148,18 @@ func TestEachRowOfTheTrashRestoresItself(t *testing.T) {
 	require.Equal(t, map[string]string{latin1: "first", "pasted": "second"}, home.files(t, ""))
 }
 
+func TestARestoreCountsWhatTheTrashStillShows(t *testing.T) {
+	c := start(t, oneNode...)
+	home := c.root.newFilesystem(t, "home")
+	filesystem := strings.TrimSuffix(home.path, "/files")
+	home.act(t, filesystem+"/settings", "trash", "3")
+	home.fill(t, "", map[string]string{"a": "1", "d/earlier": "2"})
+	home.act(t, home.on("delete", "d/", "earlier"))
+	home.act(t, home.on("copy", "", "a"), "to", "d")
+	home.act(t, home.on("delete", "", "d/"))
+	require.Contains(t, home.submit(t, filesystem+"/trash/restore?path=/d").text(), "The trash still has 1 other name ")
+}
+
 func TestMovesCheckTheQuotasThatTheyEnter(t *testing.T) {
 	c := start(t, oneNode...)
 	home := c.root.newFilesystem(t, "home")
