@@ -9,7 +9,6 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/server/console/backend"
 	"github.com/cairn-storage/cairn/server/console/ui"
-	"github.com/cairn-storage/cairn/store"
 )
 
 const (
@@ -93,20 +92,19 @@ func deleteFiles(v *visit, s selection) (*action, error) {
 		}
 		return err
 	}
-	deleted := 0
+	var deleted, kept int
 	progress := func() string { return "Deleted " + ui.Count(deleted) + " of " + ui.Counted(len(names), "name") }
-	run := func() error {
-		for _, n := range slices.Backward(names) {
-			switch err := v.mounted.Delete(v.ctx, n); {
-			case err == nil:
-				deleted++
-			case store.ReasonOf(err) != machine.ReasonName:
-				return after(progress(), err)
-			}
+	run := func() (err error) {
+		deleted, kept, err = v.mounted.DeleteAll(v.ctx, names)
+		if err != nil {
+			return after(progress(), err)
 		}
 		return v.mounted.Sync(v.ctx)
 	}
 	summary := func() string {
+		if kept > 0 {
+			return progress() + ". Kept " + ui.Counted(kept, "folder") + " with files that were added meanwhile."
+		}
 		if deleted < len(names) {
 			return progress() + ". Someone else moved or deleted the rest meanwhile."
 		}

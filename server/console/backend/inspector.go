@@ -94,8 +94,8 @@ func (i *Inspector) RoomInBucket(ctx context.Context, b Bucket, folder string) (
 	return Room{remaining(account.Quota.Bytes, used.Bytes), remaining(account.Quota.Objects, used.Objects)}, err
 }
 
-// RoomForMove returns the room that the quotas leave which cover the folder to, but not the folder from.
-// Each is empty or ends with a slash, and to need not exist yet.
+// RoomForMove returns the free space under the quotas that apply to the destination but not to the source.
+// Both paths are empty or end with a slash. The destination need not exist yet.
 func (i *Inspector) RoomForMove(ctx context.Context, filesystem, from, to string) (room Room, limited bool, _ error) {
 	f, err := i.files.Find(ctx, filesystem)
 	if err != nil {

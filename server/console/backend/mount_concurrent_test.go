@@ -246,6 +246,31 @@ func TestNewFoldersNeverBelongToRoot(t *testing.T) {
 	})
 }
 
+func TestParallelFoldersInAReadOnlyParent(t *testing.T) {
+	for delay := time.Duration(0); delay < 8*time.Second; delay += 700 * time.Millisecond {
+		synctest.Test(t, func(t *testing.T) {
+			cfg := newFilesystem(t)
+			fast := actor{newMount(t, cfg), t}
+			_, err := fast.SetAttr(t.Context(), &machine.SetAttr{Ino: machine.Root, Set: machine.SetUID | machine.SetMode, UID: 1000, Mode: 0o555})
+			require.NoError(t, err)
+			slow := newMount(t, slowed(cfg))
+			made := make(chan error, 1)
+			go func() {
+				_, err := slow.MakeDirs(t.Context(), "a")
+				made <- err
+			}()
+			time.Sleep(delay)
+			upload(t, fast.Mount, "a/file")
+			require.NoError(t, <-made)
+			owners := map[string]uint32{}
+			for _, n := range fast.walk("") {
+				owners[n.Path] = n.UID
+			}
+			require.Equal(t, map[string]uint32{"": 1000, "a": 1000, "a/file": 1000}, owners, "after %v", delay)
+		})
+	}
+}
+
 func TestDeleteLeavesWhatWasMovedAway(t *testing.T) {
 	withTwoMounts(t, func(t *testing.T, console, other actor) {
 		other.fill("tmp/job")
@@ -268,6 +293,23 @@ func TestDeleteGoesOnAfterASave(t *testing.T) {
 		upload(t, other.Mount, "d/3")
 		console.deleteAll(names)
 		require.Len(t, other.walk(""), 1)
+	})
+}
+
+func TestDeleteKeepsOnlyFoldersWithNewFiles(t *testing.T) {
+	withTwoMounts(t, func(t *testing.T, console, other actor) {
+		for _, dir := range []string{"a", "b", "c"} {
+			other.write(dir+"/file", "old")
+		}
+		names := console.walk("")[1:]
+		other.write("b/file~", "new")
+		other.deleteAll([]Name{other.find("c/file")})
+		deleted, kept, err := console.DeleteAll(t.Context(), names)
+		require.NoError(t, err)
+		require.Equal(t, 4, deleted)
+		require.Equal(t, 1, kept)
+		require.Len(t, other.walk(""), 3)
+		require.Equal(t, "new", other.read(other.find("b/file~")))
 	})
 }
 

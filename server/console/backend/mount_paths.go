@@ -3,6 +3,7 @@ package backend
 import (
 	"context"
 	"path"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -161,51 +162,6 @@ func (m *Mount) Walk(ctx context.Context, n Name, visit func(Name) error) error 
 	return err
 }
 
-// MakeDirs returns a directory, and creates it and its parents if they are missing.
-func (m *Mount) MakeDirs(ctx context.Context, at string) (Name, error) {
-	n, err := m.Find(ctx, at)
-	if store.ReasonOf(err) != machine.ReasonName {
-		return n, err
-	}
-	above, name := path.Split(strings.TrimSuffix(at, "/"))
-	parent, err := m.MakeDirs(ctx, above)
-	if err != nil {
-		return n, err
-	}
-	err = m.makeDir(ctx, parent.Attr, name)
-	if err != nil && store.ReasonOf(err) != machine.ReasonExists { // another upload was faster
-		return n, about(at, err)
-	}
-	return m.Find(ctx, at)
-}
-
-// makeDir lets root act as the parent's owner, so that no other upload sees a directory of root and
-// passes that owner on.
-func (m *Mount) makeDir(ctx context.Context, parent *machine.Attr, name string) error {
-	request := machine.Make{Caller: m.user, Dir: parent.Ino, Name: name, Type: machine.TypeDir, Mode: 0o777, Umask: 0o022, Exclusive: true}
-	if m.user.UID == 0 {
-		asOwner := request
-		asOwner.Caller = machine.Caller{UID: parent.UID, GID: parent.GID}
-		if _, err := m.Make(ctx, &asOwner); store.ReasonOf(err) != machine.ReasonAccess {
-			return err
-		}
-	}
-	made, err := m.Make(ctx, &request)
-	if err != nil {
-		return err
-	}
-	return m.giveTo(ctx, &made.Attr, parent)
-}
-
-// giveTo gives a new inode the owner of another, so that a user's directory gets no files of root.
-func (m *Mount) giveTo(ctx context.Context, a, owner *machine.Attr) error {
-	if m.user.UID != 0 || owner.UID == a.UID && owner.GID == a.GID {
-		return nil
-	}
-	_, err := m.SetAttr(ctx, &machine.SetAttr{Ino: a.Ino, Set: machine.SetUID | machine.SetGID, UID: owner.UID, GID: owner.GID})
-	return err
-}
-
 // Move renames atomically into an existing directory, and returns the new name. It never replaces anything.
 func (m *Mount) Move(ctx context.Context, n Name, to string) (Name, error) {
 	above, name := path.Split(strings.TrimSuffix(to, "/"))
@@ -234,6 +190,22 @@ func (m *Mount) Delete(ctx context.Context, n Name) error {
 	m.remover.Step = max(m.remover.Step, m.remover.Listed) + 1
 	_, err = m.Remove(ctx, &machine.Remove{Caller: m.user, Dir: n.Dir.Ino, Name: path.Base(n.Path), Directory: n.IsDir(), Remover: m.remover})
 	return about(n.Path, err)
+}
+
+// DeleteAll deletes the names of a [Mount.Walk], and counts them. It skips names that are gone,
+// and keeps directories that have new entries.
+func (m *Mount) DeleteAll(ctx context.Context, names []Name) (deleted, kept int, _ error) {
+	for _, n := range slices.Backward(names) {
+		switch err := m.Delete(ctx, n); {
+		case err == nil:
+			deleted++
+		case store.ReasonOf(err) == machine.ReasonNotEmpty:
+			kept++
+		case store.ReasonOf(err) != machine.ReasonName:
+			return deleted, kept, err
+		}
+	}
+	return deleted, kept, nil
 }
 
 func unlessGone(err error) error {
