@@ -169,7 +169,7 @@ func (f *Filler) begin(ctx context.Context, key slotKey, pg *placement.PG, d pla
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	p := f.jobs[key]
-	if p != nil && (p.running || time.Now().Before(p.retryAt)) {
+	if p != nil && (p.running || p.backsOff(pg)) {
 		p.urgent = urgent
 		return
 	}
@@ -190,6 +190,12 @@ func (f *Filler) begin(ctx context.Context, key slotKey, pg *placement.PG, d pla
 	f.done.Go(func() { f.job(ctx, p, pg) })
 }
 
+// backsOff reports whether it is too early for another attempt. A new row ends a slot's backoff, since
+// the last attempt's result was for the old one. A re-encoding changes the row itself, so it always waits.
+func (p *Progress) backsOff(row *placement.PG) bool {
+	return time.Now().Before(p.retryAt) && (row.Gen == p.Gen || p.Slot == wholeGroup)
+}
+
 // job fills one slot, or re-encodes a group, and records how that ended.
 func (f *Filler) job(ctx context.Context, p *Progress, pg *placement.PG) {
 	run, done, failed := f.fillSlot, "slot filled", "backfill of a slot failed; retrying"
@@ -200,8 +206,11 @@ func (f *Filler) job(ctx context.Context, p *Progress, pg *placement.PG) {
 	superseded := errors.Is(err, errSuperseded)
 	f.mu.Lock()
 	p.running = false
+	if err != nil {
+		p.retryAt = time.Now().Add(retryAfter)
+	}
 	if err != nil && !superseded {
-		p.Waits, p.retryAt = err.Error(), time.Now().Add(retryAfter)
+		p.Waits = err.Error()
 	}
 	f.mu.Unlock()
 	select {

@@ -112,10 +112,15 @@ func (f *Filler) finish(ctx context.Context, p *Progress) error {
 		return err
 	}
 	f.cfg.Killpoint.At("fill/complete")
-	return f.cfg.Root.SetPG(ctx, &next)
+	err = f.cfg.Root.SetPG(ctx, &next)
+	if store.Is(err, store.KindConflict) {
+		return errSuperseded
+	}
+	return err
 }
 
-// errSuperseded ends a job whose row has changed. If the slot is still this disk's, a new job begins at once.
+// errSuperseded ends a job whose row has changed. If the slot is still this disk's, a new job begins
+// as soon as this node has the new row.
 var errSuperseded = errors.New("the placement group has changed")
 
 // errNotRebuilt marks the error of a shard that could not be had from the others.
