@@ -43,39 +43,35 @@ func startWithJournaledBlob(t *testing.T) (c *scrubbed, blob store.BlobID, relea
 	}
 }
 
-// Too many disks of a blob that only a journal names are replaced. Its group keeps naming them.
 func TestBackfillWaitsForAJournaledBlobOnAbsentDisks(t *testing.T) {
-	t.Parallel()
-	for name, o := range map[string]struct {
-		lost []string
-		wait string
-	}{
-		"listed":   {[]string{"a2", "b2", "c2"}, "too few readable shards"},
-		"unlisted": {[]string{"a1", "b1", "a2", "b2", "c2"}, "the journal of a volume"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			c, blob, release := startWithJournaledBlob(t)
-			n := c.Node("c1")
-			stays, _ := diskOf(c.Cluster, "c1")
-			c.forget(blob, slices.Index(c.group(blob).Holders, stays)) // five shards of six
-			var lost []placement.DiskID
-			for _, name := range o.lost {
-				d, _ := diskOf(c.Cluster, name)
-				lost = append(lost, d)
-				restart(c.Cluster, name, func() { unmount(t, c.DiskPath(name)) })
-			}
-			for _, d := range lost {
-				c.await(func() bool { return n.Root().MarkReplaced(t.Context(), d) == nil })
-			}
-			done := func() bool { return !slices.ContainsFunc(lost, n.Root().View().PG(placement.PGID(blob.PG())).Has) }
-			c.await(func() bool { return done() || strings.Contains(fmt.Sprint(factsOf(c.Cluster).FillWaits()), o.wait) })
-			require.False(t, done())
+	inVirtualTime(t, func(t *testing.T) { testBackfillWaits(t, "too few readable shards", "a2", "b2", "c2") })
+}
 
-			release()
-			c.await(done)
-		})
+func TestBackfillWaitsForAJournaledBlobThatNoDiskLists(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) { testBackfillWaits(t, "the journal of a volume", "a1", "b1", "a2", "b2", "c2") })
+}
+
+// Too many disks of a blob that only a journal names are replaced. Its group keeps naming them.
+func testBackfillWaits(t *testing.T, wait string, nodes ...string) {
+	c, blob, release := startWithJournaledBlob(t)
+	n := c.Node("c1")
+	stays, _ := diskOf(c.Cluster, "c1")
+	c.forget(blob, slices.Index(c.group(blob).Holders, stays)) // five shards of six
+	var lost []placement.DiskID
+	for _, name := range nodes {
+		d, _ := diskOf(c.Cluster, name)
+		lost = append(lost, d)
+		restart(c.Cluster, name, func() { unmount(t, c.DiskPath(name)) })
 	}
+	for _, d := range lost {
+		c.await(func() bool { return n.Root().MarkReplaced(t.Context(), d) == nil })
+	}
+	done := func() bool { return !slices.ContainsFunc(lost, n.Root().View().PG(placement.PGID(blob.PG())).Has) }
+	c.await(func() bool { return done() || strings.Contains(fmt.Sprint(factsOf(c.Cluster).FillWaits()), wait) })
+	require.False(t, done())
+
+	release()
+	c.await(done)
 }
 
 func TestTombstoneDoesNotEndAJournaledBlob(t *testing.T) {
