@@ -44,6 +44,8 @@ func (f *Filler) fillSlot(ctx context.Context, p *Progress, pg *placement.PG) er
 		switch {
 		case err == nil:
 			f.note(p, n)
+		case store.Is(err, store.KindStaleMap) && f.outdated(pg):
+			return errSuperseded
 		case !errors.Is(err, errNotRebuilt) || ctx.Err() != nil:
 			return err // of this disk, or the row has changed: no use to go on
 		case !f.passOver(ctx, pg, id):
@@ -99,6 +101,12 @@ func (f *Filler) mine(p *Progress) *placement.PG {
 		return nil
 	}
 	return row
+}
+
+// outdated reports whether this node has a newer row of the group.
+func (f *Filler) outdated(pg *placement.PG) bool {
+	row := f.cfg.Root.View().PG(pg.ID)
+	return row != nil && row.Gen > pg.Gen
 }
 
 // finish clears the slot's prev in the newest row, if it still is this disk's.

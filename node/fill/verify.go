@@ -46,6 +46,9 @@ func (f *Filler) verified(p *Progress) error {
 		f.verifications[key] = v
 	}
 	v.wanted, p.unverified = v.err != nil, v.err != nil
+	if v.err == nil {
+		p.Waits = "" // what an earlier scan found
+	}
 	return v.err
 }
 
