@@ -275,7 +275,7 @@ func (p *restorePlan) deletedSince(ctx context.Context) (chosen []*Removed, err 
 			chosen = append(chosen, x)
 		}
 	}
-	p.Left = len(below) - len(chosen)
+	p.Left = countListed(below) - countListed(chosen)
 	return chosen, nil
 }
 
