@@ -298,17 +298,19 @@ func TestDeleteGoesOnAfterASave(t *testing.T) {
 
 func TestDeleteKeepsOnlyFoldersWithNewFiles(t *testing.T) {
 	withTwoMounts(t, func(t *testing.T, console, other actor) {
-		for _, dir := range []string{"a", "b", "c"} {
+		for _, dir := range []string{"a", "b", "c", "rebuilt"} {
 			other.write(dir+"/file", "old")
 		}
 		names := console.walk("")[1:]
 		other.write("b/file~", "new")
 		other.deleteAll([]Name{other.find("c/file")})
+		other.deleteAll(other.walk("rebuilt"))
+		other.write("rebuilt/file", "new")
 		deleted, kept, err := console.DeleteAll(t.Context(), names)
 		require.NoError(t, err)
 		require.Equal(t, 4, deleted)
-		require.Equal(t, 1, kept)
-		require.Len(t, other.walk(""), 3)
+		require.Equal(t, 2, kept)
+		require.Len(t, other.walk(""), 5)
 		require.Equal(t, "new", other.read(other.find("b/file~")))
 	})
 }

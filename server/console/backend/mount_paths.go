@@ -2,6 +2,7 @@ package backend
 
 import (
 	"context"
+	"errors"
 	"path"
 	"slices"
 	"strings"
@@ -85,8 +86,13 @@ func (m *Mount) checkSame(ctx context.Context, n Name) error {
 	return nil
 }
 
+// replacedError says that a path leads to another inode than it did.
+type replacedError struct{ error }
+
+func (e replacedError) Unwrap() error { return e.error }
+
 func replacedMeanwhile(at string) error {
-	return store.Errorf(store.KindConflict, "find file", "/%s was replaced meanwhile; select it again", at)
+	return replacedError{store.Errorf(store.KindConflict, "find file", "/%s was replaced meanwhile; select it again", at)}
 }
 
 // Check returns an error unless the user has an access.
@@ -201,7 +207,9 @@ func (m *Mount) DeleteAll(ctx context.Context, names []Name) (deleted, kept int,
 			deleted++
 		case store.ReasonOf(err) == machine.ReasonNotEmpty:
 			kept++
-		case store.ReasonOf(err) != machine.ReasonName:
+		case store.ReasonOf(err) == machine.ReasonName, errors.As(err, new(replacedError)):
+			continue
+		default:
 			return deleted, kept, err
 		}
 	}
