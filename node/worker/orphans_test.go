@@ -70,6 +70,16 @@ func (o *one) stored() map[store.BlobID]bool {
 	return out
 }
 
+// scan completes an orphan scan of every placement group, with a clock that is ahead of the cluster's.
+func (o *one) scan(ahead time.Duration) {
+	require.Eventually(o.t, func() bool {
+		return o.Node("a1").Worker().DiskPassWith(o.t.Context(), func(c *worker.Config) {
+			clock := c.Clock
+			c.Clock = func() time.Time { return clock().Add(ahead) }
+		})
+	}, time.Minute, 20*time.Millisecond)
+}
+
 // Invariants 3 and 4: of the blobs that are older than a day those go of which
 // the owner says, in its log, that they are dead; an owner that is gone for good
 // keeps none. Nothing else goes.
@@ -91,7 +101,18 @@ func TestOnlyDeadBlobsAreCollected(t *testing.T) {
 		now := o.stored()
 		return !now[orphans[0].Blob] && !now[orphans[1].Blob] && !now[orphans[2].Blob]
 	}, time.Minute, 20*time.Millisecond)
+	o.scan(0) // the node's own scan may not have reached the other blobs yet
 	require.Equal(t, map[store.BlobID]bool{kept.Blob: true, young.Blob: true}, o.stored())
+}
+
+// The blob looks old and has no reference, but its owner's group would still accept one.
+func TestScanWithAFastClockKeepsAYoungBlob(t *testing.T) {
+	t.Parallel()
+	o := startOne(t)
+	young := o.blob(o.ns, "k")
+	o.scan(25 * time.Hour)
+	require.True(t, o.stored()[young.Blob])
+	o.object("k", young)
 }
 
 // An old object is deleted during a read, and the scan comes by before its row in the delete queue is due.
