@@ -214,3 +214,15 @@ func TestRestoreSinceATimeTakesTheVersionThatWasDeleted(t *testing.T) {
 	require.Equal(t, edited, s.find("/d/f"))
 	require.Equal(t, []string{"f"}, s.names("/d"))
 }
+
+func TestRestoreSinceATimeCountsNoScratchDirectory(t *testing.T) {
+	s := newShell(t, whole)
+	s.make("/d/", "/d/f")
+	at := s.wait(time.Second)
+	scratch := "/d/" + machine.ScratchPrefix + "COPY/"
+	s.make(scratch, "/d/lock")
+	s.as(1).creating().remove(scratch, "/d/lock")
+	s.as(2).remove("/d/f")
+	require.Equal(t, 1, s.restore(RestoreOptions{Path: "/d", At: at}).Left, "the trash shows only /d/lock")
+	require.Equal(t, []string{"f"}, s.names("/d"))
+}
