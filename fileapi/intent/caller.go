@@ -28,6 +28,7 @@ type caller struct {
 	request   id
 	urgent    store.Col // see [Protocol.DoFirst]; 0: it is not
 	reserved  []span
+	overtaken int       // how often reserved has grown
 	reserveAt time.Time // no reservation is sent before
 }
 

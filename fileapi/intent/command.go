@@ -41,7 +41,7 @@ func (p *Protocol) Do(ctx context.Context, call store.Call, cmd []byte) ([]byte,
 		}
 		var l locked
 		switch {
-		case details(err, reasonLocked, &l):
+		case metLock(err, &l):
 			if err := c.await(&l); err != nil {
 				return nil, err
 			}
@@ -60,7 +60,7 @@ func (p *Protocol) DoFirst(ctx context.Context, call store.Call, cmd []byte, col
 	for {
 		reply, err := call.Send(ctx, call.Key, cmd)
 		var l locked
-		if !details(err, reasonLocked, &l) {
+		if !metLock(err, &l) {
 			return reply, err
 		}
 		if err := c.await(&l); err != nil {
@@ -180,7 +180,7 @@ func (a *attempt) lock(locks []span) error {
 			if err := a.do(some[0].lo, opPrepare, &prepare{a.holder, some}, &r); err != nil || len(r.conflict) == 0 {
 				return err
 			}
-			return store.DecodeError(r.conflict)
+			return withWanted(store.DecodeError(r.conflict), some...)
 		})
 		if !store.Is(err, store.KindConflict) {
 			a.asked = append(a.asked, some...)
@@ -203,7 +203,7 @@ func (a *attempt) insist(step func() error) error {
 	for {
 		var l locked
 		err := step()
-		if !details(err, reasonLocked, &l) || len(a.locks) > 0 && l.id.older(a.id) {
+		if !metLock(err, &l) || len(a.locks) > 0 && l.id.older(a.id) {
 			return err
 		}
 		if err := a.await(&l); err != nil {

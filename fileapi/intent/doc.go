@@ -21,8 +21,9 @@
 // older waits and the younger starts again, so there is no deadlock.
 //
 // Locks that overlap in time could keep a request out for ever. So one that has waited for a second and meets the lock of a
-// younger one reserves that key: until it ends, no younger attempt gets a lock there. The reservation of a node that has
-// died expires. Rows whose writers must not wait for readers at all are in [Protocol.Unlocked].
+// younger one reserves the rows that it wanted: until it ends, no younger attempt gets a conflicting lock. The
+// reservation of a node that has died expires. Rows whose writers must not wait for readers at all are in
+// [Protocol.Unlocked].
 //
 // # Crashes
 //

@@ -32,6 +32,7 @@ func (m *missing) wire(c *wire.Coder) {
 type locked struct {
 	holder
 	address string
+	wanted  spanList // by the request; not encoded here, see [withWanted]
 }
 
 func (l *locked) wire(c *wire.Coder) {
@@ -40,7 +41,7 @@ func (l *locked) wire(c *wire.Coder) {
 }
 
 // conflict returns an error that brings its details to the coordinator.
-func conflict(reason string, details wirer) error {
+func conflict(reason string, details wirer) *store.Error {
 	return &store.Error{Op: "use several ranges", Kind: store.KindConflict, Reason: reason, Resource: hex.EncodeToString(encode(details))}
 }
 
@@ -55,6 +56,26 @@ func details(err error, reason string, into wirer) bool {
 	}
 	b, bad := hex.DecodeString(e.Resource)
 	return bad == nil && decode(b, into, store.KindInternal, "error") == nil
+}
+
+// withWanted adds the spans that a request wanted to its conflict. They travel in the hint, because
+// released nodes reject longer details. A reply that a group stores must not have them.
+func withWanted(err *store.Error, wanted ...span) error {
+	err.Hint = hex.EncodeToString(encode((*spanList)(&wanted)))
+	return err
+}
+
+// metLock reads the details of a conflict with a lock, and reports whether err is one.
+func metLock(err error, l *locked) bool {
+	var e *store.Error
+	if !details(err, reasonLocked, l) || !errors.As(err, &e) {
+		return false
+	}
+	b, bad := hex.DecodeString(e.Hint)
+	if bad != nil || decode(b, &l.wanted, store.KindInternal, "error") != nil { // from an older node
+		l.wanted = nil
+	}
+	return true
 }
 
 func aborted() error {

@@ -91,15 +91,28 @@ func (p *Protocol) includes(lock, col store.Col) bool {
 	return lock == col || lock == ownColumns && p.Own(col)
 }
 
+// conflicts reports whether two spans share a row that one of them writes.
+func (p *Protocol) conflicts(s, lock span) bool {
+	return (s.write || lock.write) && lock.overlaps(s.interval) && (p.includes(lock.col, s.col) || p.includes(s.col, lock.col))
+}
+
 // check returns an error if an attempt other than self has a lock that is in the way of s.
 func (p *Protocol) check(l intents, self id, s span) error {
+	if b := p.blocker(l, self, s); b != nil {
+		return withWanted(conflict(reasonLocked, b), s)
+	}
+	return nil
+}
+
+// blocker returns such a lock, or nil.
+func (p *Protocol) blocker(l intents, self id, s span) *locked {
 	for _, i := range l {
 		if i.id == self {
 			continue
 		}
 		for _, lock := range i.locks {
-			if (s.write || lock.write) && lock.overlaps(s.interval) && (p.includes(lock.col, s.col) || p.includes(s.col, lock.col)) {
-				return conflict(reasonLocked, &locked{i.holder, max(s.lo, lock.lo)})
+			if p.conflicts(s, lock) {
+				return &locked{holder: i.holder, address: max(s.lo, lock.lo)}
 			}
 		}
 	}
@@ -158,8 +171,8 @@ func (x *prepare) apply(p *Protocol, tx store.Txn, at store.Time) ([]byte, error
 	}
 	locks, _ := divide(x.locks, rangeOf(tx))
 	for _, s := range locks {
-		if err := cmp.Or(reserved.check(x.id, s), p.check(l, x.id, s)); err != nil {
-			return encode(&reached{rangeOf(tx), at, store.AppendError(nil, err)}), nil
+		if b := cmp.Or(reserved.blocker(p, x.id, s), p.blocker(l, x.id, s)); b != nil {
+			return encode(&reached{rangeOf(tx), at, store.AppendError(nil, conflict(reasonLocked, b))}), nil
 		}
 	}
 	p.putIntents(tx, p.rangeKey(tx), l.with(x.holder, locks))

@@ -34,7 +34,7 @@ func (p *Protocol) Ask(ctx context.Context, call store.Call, query []byte) ([]by
 			if round > singleRounds || m.hi != after(m.lo) {
 				needs, err = c.rehearseQuery(query, needs)
 			}
-		case details(err, reasonLocked, &l):
+		case metLock(err, &l):
 			err = c.await(&l)
 		case store.ReasonOf(err) == reasonAborted:
 			err = nil

@@ -51,7 +51,7 @@ func (p *Protocol) openAttempts(rd store.Reader) (open []locked, err error) {
 		return nil, err
 	}
 	for _, i := range l {
-		open = append(open, locked{i.holder, i.locks[0].lo})
+		open = append(open, locked{holder: i.holder, address: i.locks[0].lo})
 	}
 	it, err := rd.Iter(p.Decisions, nil, nil)
 	if err != nil {
@@ -59,7 +59,7 @@ func (p *Protocol) openAttempts(rd store.Reader) (open []locked, err error) {
 	}
 	for len(open) < most && it.Next() {
 		of := id{store.Time(binary.BigEndian.Uint64(it.Suffix())), binary.BigEndian.Uint64(it.Suffix()[8:])}
-		open = append(open, locked{holder{of, string(it.Key())}, string(it.Key())})
+		open = append(open, locked{holder: holder{of, string(it.Key())}, address: string(it.Key())})
 	}
 	return open, it.Close()
 }

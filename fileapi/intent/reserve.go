@@ -15,8 +15,10 @@ const (
 	reservationTime = 9000
 	// reserveEvery is how long a request waits before it reserves, and before it repeats that.
 	reserveEvery = time.Second
-	// anyColumn stands in a reservation for all columns.
-	anyColumn store.Col = 0
+	// After narrowRounds additions to its reservation, a request reserves the whole key in the column of a scan.
+	narrowRounds = 2
+	// maxNarrowSpans is how many spans of a key are reserved one by one. More become the whole key in their columns.
+	maxNarrowSpans = 64
 )
 
 // reservation keeps younger attempts from locking the rows that a request waits for. It only decides who
@@ -50,12 +52,12 @@ func (p *Protocol) reservations(rd store.Reader, at store.Time) (reservations, e
 	return slices.DeleteFunc(l, expired), err
 }
 
-// check returns an error if a request older than self has reserved a part of a lock.
-func (l reservations) check(self id, lock span) error {
+// blocker returns the reservation of a request older than self that conflicts with a lock, or nil.
+func (l reservations) blocker(p *Protocol, self id, lock span) *locked {
 	for _, r := range l {
 		for _, s := range r.spans {
-			if r.id.began < self.began && s.overlaps(lock.interval) && (s.col == anyColumn || s.col == lock.col) {
-				return conflict(reasonLocked, &locked{holder{id{began: r.id.began}, bottom}, s.lo})
+			if r.id.began < self.began && p.conflicts(s, lock) {
+				return &locked{holder: holder{id{began: r.id.began}, bottom}, address: s.lo}
 			}
 		}
 	}
@@ -105,7 +107,7 @@ func Reserves(cmd []byte) bool {
 	return op == opReserve
 }
 
-// keepTurn reserves the key of a lock that has overtaken the request, and repeats the earlier reservations.
+// keepTurn reserves what the request wanted when a younger one overtook it, and repeats the earlier reservations.
 // An older lock is no reason: its home may be unavailable, and a reservation would make others wait for that too.
 func (c *caller) keepTurn(l *locked) {
 	if time.Now().Before(c.reserveAt) {
@@ -113,15 +115,34 @@ func (c *caller) keepTurn(l *locked) {
 	}
 	switch {
 	case c.urgent != 0:
-		c.reserved = []span{point(c.urgent, l.address)}
+		c.reserved = []span{{c.urgent, interval{l.address, after(l.address)}, true}}
 	case !l.reserved() && l.id.began > c.request.began:
-		key := interval{l.address[:KeySize], nextKey(l.address)}
-		c.reserved = joined(append(c.reserved, span{col: anyColumn, interval: key}))
+		c.addReserved(l)
 	}
 	if len(c.reserved) > 0 {
 		c.sendReservation(&reserve{c.request, c.reserved})
 		c.reserveAt = time.Now().Add(reserveEvery)
 	}
+}
+
+// addReserved adds what the request wanted of the key at which it was overtaken, and at first no more, because
+// unrelated requests lock other rows there. A scan reports one gap at a time, so new rows could delay it for ever.
+func (c *caller) addReserved(l *locked) {
+	key := interval{l.address[:KeySize], nextKey(l.address)}
+	wanted, _ := divide(l.wanted, key)
+	wanted = slices.DeleteFunc(wanted, func(s span) bool { return c.p.allows(c.reserved, s) })
+	if len(wanted) == 0 {
+		return
+	}
+	c.overtaken++
+	for _, s := range wanted {
+		scan := s.hi != after(s.lo)
+		if scan && c.overtaken > narrowRounds || len(wanted) > maxNarrowSpans {
+			s.interval = key
+		}
+		c.reserved = append(c.reserved, c.p.lockFor(s))
+	}
+	c.reserved = joined(c.reserved)
 }
 
 // releaseTurn removes the reservations of a request that has ended.

@@ -91,6 +91,11 @@ func wireSpans(c *wire.Coder, spans *[]span) {
 	wire.List(c, spans, maxList, func(s *span) { s.wire(c) })
 }
 
+// spanList is spans as a message of their own.
+type spanList []span
+
+func (l *spanList) wire(c *wire.Coder) { wireSpans(c, (*[]span)(l)) }
+
 func (s span) size() int { return len(s.lo) + len(s.hi) + 6 }
 
 // divide returns the parts of spans inside an interval, and those outside.

@@ -235,3 +235,90 @@ func TestReadersStarveNoWriter(t *testing.T) {
 		require.NoError(t, err, "a reservation that is never removed expires")
 	})
 }
+
+// The root's key has the lock waits and notices of all files, and moving a directory reads the root's inode.
+func TestContestedFileDelaysNoOtherFile(t *testing.T) {
+	for _, other := range []string{"lock", "rename"} {
+		t.Run(other, func(t *testing.T) {
+			atEachPace(t, func(t *testing.T, e *ranged, step time.Duration) {
+				holder, waiter := e.session("holder"), e.session("waiter")
+				busy, quiet := e.make(e.a, "busy", machine.TypeFile, 0o666), e.make(e.b, "quiet", machine.TypeFile, 0o666)
+				for _, n := range []machine.Ino{busy, quiet} {
+					require.True(t, e.lock(n, machine.Lock{Session: holder, Kind: machine.LockOFD, Write: true, End: 9}, false).Granted)
+				}
+				e.make(e.a, "dir", machine.TypeDir, 0o777)
+				waitAndLeave := func(s machine.SessionID, n machine.Ino) {
+					for _, leave := range []bool{false, true} {
+						lock := machine.Lock{Session: s, Kind: machine.LockOFD, Write: true, End: 9}
+						_, err := e.c.SetLock(ctx, &machine.SetLock{Ino: n, Lock: lock, Wait: true, Unlock: leave})
+						assert.NoError(t, err)
+						_, err = e.c.Renew(ctx, &machine.Renew{Session: holder})
+						assert.NoError(t, err)
+					}
+				}
+				otherWork := func() time.Duration {
+					began := time.Now()
+					if other == "lock" {
+						waitAndLeave(e.first, quiet)
+						return time.Since(began)
+					}
+					for _, dirs := range [][2]machine.Ino{{e.a, e.b}, {e.b, e.a}} {
+						_, err := e.c.Rename(ctx, &machine.Rename{Caller: e.as(0), Dir: dirs[0], Name: "dir", ToDir: dirs[1], ToName: "dir"})
+						require.NoError(t, err)
+					}
+					return time.Since(began)
+				}
+				waitAndLeave(waiter, busy)
+				otherWork()
+				e.crowd(step, func(int) {})() // only slows the steps down
+				alone := otherWork()
+				require.Positive(t, alone)
+
+				defer e.crowd(step, func(client int) {
+					if client == 0 && other == "rename" {
+						_, err := e.c.Notices(ctx, waiter)
+						assert.NoError(t, err)
+						time.Sleep(step)
+						return
+					}
+					waitAndLeave(waiter, busy)
+				})()
+				for range 20 {
+					require.Equal(t, alone, otherWork())
+				}
+			})
+		})
+	}
+}
+
+// Each recall locks another row among the notices, so reserving the rows that were in the way is not enough.
+func TestNewRowsStarveNoScan(t *testing.T) {
+	atEachPace(t, func(t *testing.T, e *ranged, step time.Duration) {
+		const files = 900
+		holder := e.session("holder")
+		e.protect(holder, 0)
+		var inos []machine.Ino
+		for i := range files {
+			inos = append(inos, e.make(e.b, fmt.Sprint(i), machine.TypeFile, 0o666))
+			require.NoError(t, e.lease(holder, inos[i], false))
+		}
+		leased := make(chan machine.Ino, files)
+		for i, n := range inos {
+			if i%3 == 0 { // these notices divide the scan into many short steps
+				require.Equal(t, machine.ReasonRecall, store.ReasonOf(e.put(n, 0, "x")))
+			} else {
+				leased <- n
+			}
+		}
+		close(leased)
+		defer e.crowd(step, func(int) {
+			if n, ok := <-leased; ok {
+				assert.Equal(t, machine.ReasonRecall, store.ReasonOf(e.put(n, 0, "x")))
+			}
+		})()
+		notices, err := e.c.Notices(within(t, testLease*time.Millisecond), holder)
+		require.NoError(t, err)
+		require.Greater(t, len(notices.Recalled), files/3)
+		require.NotEmpty(t, leased, "the recalls were still going on")
+	})
+}
