@@ -55,7 +55,8 @@ func TestTheCallerIsConfirmedAfterTheBody(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.root.send(t, "s3", "PUT /late", "").ok(t)
-	padding := strings.Repeat(" ", 1<<20)
+	// More than socket buffers hold, so the key is deleted only after the server has authenticated the request.
+	padding := strings.Repeat(" ", 16<<20)
 	for path, body := range map[string]string{
 		"/v1/iam/keys":   `{"account":"root"}`,
 		"/v1/iam/import": `{"account":"root","path":"/late/"}` + padding,
@@ -69,6 +70,9 @@ func TestTheCallerIsConfirmedAfterTheBody(t *testing.T) {
 			assert.Equal(t, http.StatusOK, w.root.query(t, "iam", "DeleteAccessKey", "UserName", u.name, "AccessKeyId", u.keys.AccessKeyID).status)
 		})
 		assert.Equal(t, http.StatusForbidden, r.status, "%s: %s", path, r.body)
+		if strings.HasSuffix(body, padding) {
+			assert.Contains(t, r.body, "no longer valid", path)
+		}
 		assert.Equal(t, http.StatusNotFound, w.root.send(t, "s3", "HEAD /late/k", "").status)
 	}
 }
