@@ -73,25 +73,21 @@ type trashListing struct {
 }
 
 func listTrash(ctx context.Context, rows *machine.Client) (*trashListing, error) {
+	all, err := rows.Trash(ctx, machine.MaxPage)
+	if err != nil {
+		return nil, err
+	}
 	t := &trashListing{paths: &paths{rows: rows, known: map[machine.Ino]string{machine.Root: "/"}, removed: map[machine.Ino]*machine.Removal{}}}
-	for after := (&machine.Removal{}); ; {
-		page, err := rows.Trash(ctx, after, machine.MaxPage)
-		if err != nil {
-			return nil, err
-		}
-		for i := range page.List {
-			after = &page.List[i]
-			t.trash = append(t.trash, Removed{Removal: *after})
-			if after.Attr.Type == machine.TypeDir {
-				t.paths.removed[after.Attr.Ino] = after
-			}
-		}
-		if page.End {
-			expired := max(time.Now().UnixMilli()-int64(page.Keep), 0)
-			t.cutoff = max(page.Emptied, store.Time(expired))
-			return t, nil
+	for i := range all.List {
+		x := &all.List[i]
+		t.trash = append(t.trash, Removed{Removal: *x})
+		if x.Attr.Type == machine.TypeDir {
+			t.paths.removed[x.Attr.Ino] = x
 		}
 	}
+	expired := max(time.Now().UnixMilli()-int64(all.Keep), 0)
+	t.cutoff = max(all.Emptied, store.Time(expired))
+	return t, nil
 }
 
 // paths finds where directories are, or were.

@@ -28,7 +28,7 @@ func TestRestoredFilesAreSeen(t *testing.T) {
 		require.NoFileExists(t, name)
 		require.Empty(t, namesIn(t, dir))
 	}
-	l, err := rows.Trash(t.Context(), &machine.Removal{}, 10)
+	l, err := rows.Trash(t.Context(), 10)
 	require.NoError(t, err)
 	require.Len(t, l.List, 1)
 	require.Eventually(t, func() bool {
@@ -61,7 +61,7 @@ func TestRestoredDirectoriesAreSeenWhileTheRemovedOnesAreOpen(t *testing.T) {
 				if i == 1 {
 					s.replace()
 				}
-				l, err := rows.Trash(t.Context(), &machine.Removal{}, 10)
+				l, err := rows.Trash(t.Context(), 10)
 				require.NoError(t, err)
 				at := slices.IndexFunc(l.List, func(e machine.Removal) bool { return e.Attr.Type == machine.TypeDir })
 				require.GreaterOrEqual(t, at, 0)

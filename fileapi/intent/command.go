@@ -89,7 +89,7 @@ func (a *attempt) run(m *missing) ([]byte, error) {
 	}
 	a.epoch = home.epoch
 	for range maxCommits {
-		r := &rehearsal{caller: a.caller, home: home.interval, locked: &a.pages}
+		r := &rehearsal{caller: a.caller, home: home.interval, known: &a.pages}
 		if err := a.gather(r, m); err != nil {
 			return nil, err
 		}

@@ -24,6 +24,7 @@ func (p *Protocol) Ask(ctx context.Context, call store.Call, query []byte) ([]by
 	c := p.newCaller(ctx, call)
 	defer c.releaseTurn()
 	var needs []span
+	var fetched pages
 	for round, doubted := 0, 0; ; {
 		var m missing
 		var l locked
@@ -32,7 +33,7 @@ func (p *Protocol) Ask(ctx context.Context, call store.Call, query []byte) ([]by
 			needs, err = append(needs, m.certain()), nil
 			round++
 			if round > singleRounds || m.hi != after(m.lo) {
-				needs, err = c.rehearseQuery(query, needs)
+				needs, err = c.rehearseQuery(query, needs, fetched)
 			}
 		case metLock(err, &l):
 			err = c.await(&l)
@@ -49,18 +50,19 @@ func (p *Protocol) Ask(ctx context.Context, call store.Call, query []byte) ([]by
 		x := &withRows{query: query}
 		err = c.fetch(&x.pages, askRows{spans: needs, ahead: slack, instant: true})
 		if err == nil {
+			fetched = x.pages
 			reply, err = call.Send(ctx, call.Key, message(queryWithRows, x))
 		}
 	}
 }
 
-// rehearseQuery adds the spans that a query needs.
-func (c *caller) rehearseQuery(query []byte, needs []span) ([]span, error) {
+// rehearseQuery adds the spans that a query needs. It does not read the rows again that the query last had.
+func (c *caller) rehearseQuery(query []byte, needs []span, fetched pages) ([]span, error) {
 	var home described
 	if err := c.ask(string(c.call.Key), queryRange, &askRange{}, &home); err != nil {
 		return nil, err
 	}
-	r := &rehearsal{caller: c, home: home.interval}
+	r := &rehearsal{caller: c, home: home.interval, known: &fetched}
 	more, err := r.needed(nil, func(t *Txn) { _, _ = c.p.Answer(t, query) })
 	return joined(append(needs, more...)), err
 }

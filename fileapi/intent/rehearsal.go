@@ -12,9 +12,9 @@ const (
 // It stands in for the request's home, ignores locks and changes nothing.
 type rehearsal struct {
 	*caller
-	home   interval
-	locked *pages // are preferred, if not nil
-	seen   pages
+	home  interval
+	known *pages // are preferred to reading
+	seen  pages
 
 	changes changes
 	needs   []span
@@ -40,11 +40,9 @@ func rehearse(t *Txn, f func(*Txn)) {
 }
 
 // first implements [source].
-func (r *rehearsal) first(s span) (found *row, err error) {
-	if r.locked != nil {
-		found, err = r.locked.first(s)
-	}
-	if r.locked == nil || err != nil {
+func (r *rehearsal) first(s span) (*row, error) {
+	found, err := r.known.first(s)
+	if err != nil {
 		found, err = r.read(s)
 	}
 	if !r.home.has(s.lo) {

@@ -1,7 +1,9 @@
 package machine
 
 import (
+	"bytes"
 	"context"
+	"slices"
 
 	"github.com/cairn-storage/cairn/internal/wire"
 	"github.com/cairn-storage/cairn/store"
@@ -39,6 +41,7 @@ type Trash struct {
 	End  bool // there is no more
 	// Emptied is when the trash was last emptied; 0: never, or a node of an older release has replied.
 	Emptied store.Time
+	Next    Ino // where the next range starts; 0: there is none
 
 	Detailed bool // it is the reply to AskRemovals
 }
@@ -58,6 +61,7 @@ func (t *Trash) Wire(c *wire.Coder) {
 	c.Bool(&t.End)
 	if t.Detailed {
 		wire.Uvarint(c, &t.Emptied)
+		wire.Uvarint(c, &t.Next)
 	}
 }
 
@@ -74,29 +78,91 @@ func (x *AskTrash) Wire(c *wire.Coder) {
 	wire.Upto(c, &x.Max, MaxPage)
 }
 
-// AskRemovals lists the trash from a suffix on.
+// AskRemovals lists the trash of one range from a suffix on. The rows of all ranges would have to be
+// fetched again after each removal, so a listing of those would last as long as programs delete.
 type AskRemovals struct {
-	From []byte
-	Max  uint32
+	Start Ino // only the regions from here to the end of its range are listed
+	From  []byte
+	Max   uint32
 }
 
 func (x *AskRemovals) Wire(c *wire.Coder) {
+	wire.Uvarint(c, &x.Start)
 	c.Bytes(&x.From, MaxText)
 	wire.Upto(c, &x.Max, MaxPage)
 }
 
-// Trash returns up to max names in the trash, after one.
-func (c *Client) Trash(ctx context.Context, after *Removal, max int) (*Trash, error) {
-	if err := checkPage(max); err != nil {
-		return nil, err
-	}
+// TrashTime returns how long removed names are kept, in milliseconds. See [SetTrash].
+func (c *Client) TrashTime(ctx context.Context) (uint64, error) {
 	t := &Trash{Detailed: true}
-	err := c.ask(ctx, Root, QueryRemovals, &AskRemovals{append(after.row(), 0), uint32(max)}, t)
+	err := c.ask(ctx, Root, QueryRemovals, &AskRemovals{Start: Root, Max: 1}, t)
 	if store.Is(err, store.KindUnknownFormat) { // a node of an older release
 		t = &Trash{}
-		err = c.ask(ctx, Root, QueryTrash, &AskTrash{after.Removed, after.Attr.Ino, uint32(max)}, t)
+		err = c.ask(ctx, Root, QueryTrash, &AskTrash{Max: 1}, t)
 	}
-	return t, err
+	return t.Keep, err
+}
+
+// Trash returns all names in the trash. It asks for pageSize of them at a time.
+func (c *Client) Trash(ctx context.Context, pageSize int) (*Trash, error) {
+	if err := checkPage(pageSize); err != nil {
+		return nil, err
+	}
+	all := &Trash{Next: Root}
+	for all.Next != 0 {
+		t, err := c.trashOfRange(ctx, all.Next, uint32(pageSize))
+		if store.Is(err, store.KindUnknownFormat) { // a node of an older release
+			return c.lastNames(ctx, uint32(pageSize))
+		}
+		if err != nil {
+			return nil, err
+		}
+		t.List = append(all.List, t.List...)
+		all = t
+	}
+	slices.SortFunc(all.List, func(a, b Removal) int { return bytes.Compare(a.row(), b.row()) })
+	return all, nil
+}
+
+// trashOfRange lists the regions from start to the end of its range.
+func (c *Client) trashOfRange(ctx context.Context, start Ino, pageSize uint32) (*Trash, error) {
+	all := &Trash{}
+	for !all.End {
+		q := &AskRemovals{Start: start, Max: pageSize}
+		if len(all.List) > 0 {
+			q.From = append(all.List[len(all.List)-1].row(), 0)
+		}
+		page := &Trash{Detailed: true}
+		if err := c.ask(ctx, start, QueryRemovals, q, page); err != nil {
+			return nil, err
+		}
+		if len(all.List) > 0 && page.Next != all.Next { // after a split or a merge, the pages are of different regions
+			all = &Trash{}
+			continue
+		}
+		page.List = append(all.List, page.List...)
+		all = page
+	}
+	return all, nil
+}
+
+// lastNames lists the trash with [AskTrash].
+func (c *Client) lastNames(ctx context.Context, pageSize uint32) (*Trash, error) {
+	all := &Trash{}
+	for !all.End {
+		q := &AskTrash{Max: pageSize}
+		if len(all.List) > 0 {
+			last := all.List[len(all.List)-1]
+			q.After, q.Ino = last.Removed, last.Attr.Ino
+		}
+		page := &Trash{}
+		if err := c.ask(ctx, Root, QueryTrash, q, page); err != nil {
+			return nil, err
+		}
+		page.List = append(all.List, page.List...)
+		all = page
+	}
+	return all, nil
 }
 
 // AskLent lists the directories that are delegated to a session, from one on.

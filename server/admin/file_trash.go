@@ -47,11 +47,11 @@ func (h fileHandler) changeFilesystem(r *http.Request, f *catalog.Filesystem, q 
 }
 
 func (h fileHandler) trashDays(ctx context.Context, f *catalog.Filesystem) (*int, error) {
-	trash, err := h.files.Rows(f).Trash(ctx, &machine.Removal{}, 1)
+	keep, err := h.files.Rows(f).TrashTime(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return new(int(time.Duration(trash.Keep) * time.Millisecond / (24 * time.Hour))), nil
+	return new(int(time.Duration(keep) * time.Millisecond / (24 * time.Hour))), nil
 }
 
 func (h fileHandler) filesystemTrash(r *http.Request, f *catalog.Filesystem) (any, error) {

@@ -28,11 +28,11 @@ func (c *check) onTrashPeriod(days int) error {
 	if refusal == nil {
 		return nil
 	}
-	trash, err := files.Rows(f).Trash(c.ctx, &machine.Removal{}, 1)
+	keep, err := files.Rows(f).TrashTime(c.ctx)
 	if err != nil {
 		return err
 	}
-	if time.Duration(days)*24*time.Hour < time.Duration(trash.Keep)*time.Millisecond {
+	if time.Duration(days)*24*time.Hour < time.Duration(keep)*time.Millisecond {
 		return refusal
 	}
 	return nil

@@ -148,7 +148,7 @@ var samples = map[machine.Opcode]machine.Wirer{
 	machine.OpSetTrash: &machine.SetTrash{Keep: 300}, machine.OpEmptyTrash: &machine.EmptyTrash{}, machine.OpRestore: &machine.Restore{Removed: 1, Ino: machine.Root + 1}, machine.QueryTrash: &machine.AskTrash{After: 1, Ino: machine.Root, Max: 2},
 	machine.OpUpgradeRemovals: &machine.UpgradeRemovals{}, machine.OpRestoreName: &machine.RestoreName{TrashKey: machine.TrashKey{Removed: 1, Ino: machine.Root + 1, Dir: machine.Root, Name: "name"}, Last: 2, ToDir: 2 * machine.Root, ToName: "new", Mtime: -3},
 	machine.OpCopyDirectory: &machine.CopyDirectory{From: 2 * machine.Root, Dir: machine.Root, Name: "name"},
-	machine.QueryUpgraded:   &machine.AskUpgraded{}, machine.QueryRemovals: &machine.AskRemovals{From: []byte("after"), Max: 2}, machine.QueryLent: &machine.AskLent{From: machine.Root}, machine.QueryReapDue: &machine.AskReapDue{},
+	machine.QueryUpgraded:   &machine.AskUpgraded{}, machine.QueryRemovals: &machine.AskRemovals{Start: machine.Root, From: []byte("after"), Max: 2}, machine.QueryLent: &machine.AskLent{From: machine.Root}, machine.QueryReapDue: &machine.AskReapDue{},
 	machine.OpFollow: &machine.Follow{Stop: true}, machine.OpNext: &machine.Next{Copied: 1}, machine.OpMakeReplica: &machine.MakeReplica{Of: store.MakeNS(store.KindFile, 7)}, machine.OpAttend: &machine.Attend{Worker: 1, Trouble: "no space"},
 	machine.OpReceive: &machine.Receive{Round: 1, Taken: 2, From: []byte("from"), Page: testChanges(), Blobs: testPlaced}, machine.OpReveal: &machine.Reveal{Round: 1}, machine.OpRelease: &machine.Release{},
 	machine.OpSpend: &machine.Spend{Large: 300, Small: 2, Provisioned: 1 << 20}, machine.QueryLoad: &machine.AskLoad{},

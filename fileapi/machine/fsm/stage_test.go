@@ -89,7 +89,7 @@ func TestStagesHaveNoTrash(t *testing.T) {
 	id := e.stage(time.Hour)
 	e.part(id, "1", []byte("old"))
 	e.part(id, "1", []byte("new"))
-	l, err := e.c.Trash(ctx, &machine.Removal{}, 10)
+	l, err := e.c.Trash(ctx, 10)
 	require.NoError(t, err)
 	require.Empty(t, l.List)
 	e.audit()

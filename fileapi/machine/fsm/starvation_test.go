@@ -322,3 +322,34 @@ func TestNewRowsStarveNoScan(t *testing.T) {
 		require.NotEmpty(t, leased, "the recalls were still going on")
 	})
 }
+
+// Files arrive from another range while their directory is listed, so the rows that were fetched are often too few.
+func TestArrivalsStarveNoListing(t *testing.T) {
+	inRanges(t, func(t *testing.T, e *ranged) {
+		const files, before = 200, 100
+		for i := range files {
+			e.make(e.a, fmt.Sprint(i), machine.TypeFile, 0o666)
+			for k := range 20 { // more than are read ahead
+				e.make(e.a, fmt.Sprint(i, "-", k), machine.TypeFile, 0o666)
+			}
+		}
+		moved := 0
+		moveNext := func() {
+			require.NoError(t, e.move(e.a, fmt.Sprint(moved), e.b))
+			moved++
+		}
+		for range before {
+			moveNext()
+		}
+		queries := e.during(func() {
+			l, err := e.c.Entries(ctx, e.b, 0, files, true)
+			require.NoError(t, err)
+			require.Greater(t, len(l.List), before)
+		}, func(query int) {
+			if query%20 == 0 && moved < files {
+				moveNext()
+			}
+		})
+		require.Less(t, queries, 2*before, "each file needs about one read")
+	})
+}

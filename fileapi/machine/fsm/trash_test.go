@@ -17,16 +17,10 @@ func (e *env) setTrash(keep time.Duration) {
 }
 
 // trash lists the trash in pages of one.
-func (e *env) trash() (all []machine.Removal) {
-	after := &machine.Removal{}
-	for {
-		t, err := e.c.Trash(ctx, after, 1)
-		require.NoError(e.t, err)
-		if all = append(all, t.List...); t.End {
-			return all
-		}
-		after = &all[len(all)-1]
-	}
+func (e *env) trash() []machine.Removal {
+	t, err := e.c.Trash(ctx, 1)
+	require.NoError(e.t, err)
+	return t.List
 }
 
 func (e *env) lookup(name string) machine.Ino {

@@ -6,21 +6,27 @@ import (
 )
 
 func readTrash(x *machine.AskTrash, v view) (machine.Wirer, error) {
-	return v.trashPage(machine.LastNameRow(x.After, x.Ino+1), int(x.Max), false)
+	return v.trashPage(nil, nil, machine.LastNameRow(x.After, x.Ino+1), int(x.Max), false)
 }
 
 func readRemovals(x *machine.AskRemovals, v view) (machine.Wirer, error) {
-	return v.trashPage(x.From, int(x.Max), true)
+	end := v.rd.RangeEnd()
+	out, err := v.trashPage(x.Start.Key(), end, x.From, int(x.Max), true)
+	if err == nil && len(end) > 0 {
+		out.Next = machine.InoOf(end)
+	}
+	return out, err
 }
 
-func (v view) trashPage(from []byte, most int, detailed bool) (*machine.Trash, error) {
+// trashPage lists the regions with keys from lower to upper.
+func (v view) trashPage(lower, upper, from []byte, most int, detailed bool) (*machine.Trash, error) {
 	t, err := v.trashTime()
 	if err != nil {
 		return nil, err
 	}
 	out := &machine.Trash{Keep: t.keep, End: true, Emptied: t.emptied, Detailed: detailed}
 	size := 0
-	return out, v.eachIndexed(machine.ColTrash, from, func(suffix, value []byte) (bool, error) {
+	return out, v.mergeRegions(machine.ColTrash, lower, upper, from, func(suffix, value []byte) (bool, error) {
 		if len(out.List) == most || size > machine.PageBytes {
 			out.End = false
 			return true, nil
