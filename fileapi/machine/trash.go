@@ -103,16 +103,17 @@ func (c *Client) TrashTime(ctx context.Context) (uint64, error) {
 	return t.Keep, err
 }
 
-// Trash returns all names in the trash. It asks for pageSize of them at a time.
+// Trash returns all names that were in the trash when it was called, and some that came later. It asks
+// for pageSize of them at a time.
 func (c *Client) Trash(ctx context.Context, pageSize int) (*Trash, error) {
 	if err := checkPage(pageSize); err != nil {
 		return nil, err
 	}
 	all := &Trash{Next: Root}
-	for all.Next != 0 {
+	for all.Next != 0 && !all.Next.Past() { // the keys of snapshots have no rows, and lead to other ranges
 		t, err := c.trashOfRange(ctx, all.Next, uint32(pageSize))
 		if store.Is(err, store.KindUnknownFormat) { // a node of an older release
-			return c.lastNames(ctx, uint32(pageSize))
+			return c.lastNames(ctx, uint32(pageSize), all.Emptied)
 		}
 		if err != nil {
 			return nil, err
@@ -146,8 +147,8 @@ func (c *Client) trashOfRange(ctx context.Context, start Ino, pageSize uint32) (
 	return all, nil
 }
 
-// lastNames lists the trash with [AskTrash].
-func (c *Client) lastNames(ctx context.Context, pageSize uint32) (*Trash, error) {
+// lastNames lists the trash with [AskTrash], whose reply does not say when it was emptied.
+func (c *Client) lastNames(ctx context.Context, pageSize uint32, emptied store.Time) (*Trash, error) {
 	all := &Trash{}
 	for !all.End {
 		q := &AskTrash{Max: pageSize}
@@ -155,7 +156,7 @@ func (c *Client) lastNames(ctx context.Context, pageSize uint32) (*Trash, error)
 			last := all.List[len(all.List)-1]
 			q.After, q.Ino = last.Removed, last.Attr.Ino
 		}
-		page := &Trash{}
+		page := &Trash{Emptied: emptied}
 		if err := c.ask(ctx, Root, QueryTrash, q, page); err != nil {
 			return nil, err
 		}

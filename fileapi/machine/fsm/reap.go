@@ -179,7 +179,7 @@ func reapRanges(ctx context.Context, call store.Call, sweep bool) ([]byte, error
 	if err := c.Do(ctx, machine.Root, machine.OpSurvey, &machine.Survey{Sweep: sweep}, &last.ReapPlan); err != nil {
 		return nil, err
 	}
-	for t := (tidied{next: machine.Root.Key()}); len(t.next) > 0; {
+	for t := (tidied{next: machine.Root.Key()}); len(t.next) > 0 && !machine.InoOf(t.next).Past(); { // see homeKey
 		if err := c.Do(ctx, machine.InoOf(t.next), machine.OpTidy, &machine.Tidy{ReapPlan: last.ReapPlan}, &t); err != nil {
 			return nil, err
 		}

@@ -117,5 +117,27 @@ func TestTrashIsListedByOlderNodes(t *testing.T) {
 			require.NoError(t, err)
 			require.EqualValues(t, time.Hour.Milliseconds(), keep)
 		}
+		require.NoError(t, e.c.EmptyTrash(ctx))
+		trash, err := machine.NewClient(olderRanges{e.s, e.a}, e.ns).Trash(ctx, 2)
+		require.NoError(t, err)
+		require.NotZero(t, trash.Emptied)
+	})
+}
+
+// An operator may split at the middle of all keys, where the numbers of snapshots begin.
+func TestRangeBehindAllInodes(t *testing.T) {
+	inRanges(t, func(t *testing.T, e *ranged) {
+		want := e.fillTrash(6)
+		e.s.Split(e.ns, machine.PastBit.Key())
+		e.during(func() {
+			require.Equal(t, want, trashNames(t, e.c, machine.MaxPage))
+		}, func(query int) { require.LessOrEqual(t, query, 3) })
+		commands := 0
+		e.host.sending = func(context.Context, []byte, []byte) error {
+			commands++
+			require.Less(t, commands, 100)
+			return nil
+		}
+		e.reap()
 	})
 }
