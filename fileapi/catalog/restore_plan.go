@@ -72,7 +72,7 @@ func planRestore(ctx context.Context, f *Filesystem, rows *machine.Client, o Res
 	if err != nil {
 		return nil, err
 	}
-	p.trashListing, err = listTrash(ctx, rows)
+	p.trashListing, err = listWholeTrees(ctx, rows)
 	if err != nil {
 		return nil, err
 	}

@@ -5,7 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"path"
+	"slices"
 	"time"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
@@ -78,77 +78,49 @@ func listTrash(ctx context.Context, rows *machine.Client) (*trashListing, error)
 		return nil, err
 	}
 	t := &trashListing{paths: &paths{rows: rows, known: map[machine.Ino]string{machine.Root: "/"}, removed: map[machine.Ino]*machine.Removal{}}}
-	for i := range all.List {
-		x := &all.List[i]
-		t.trash = append(t.trash, Removed{Removal: *x})
-		if x.Attr.Type == machine.TypeDir {
-			t.paths.removed[x.Attr.Ino] = x
-		}
+	t.paths.addRemoved(all.List)
+	for _, x := range all.List {
+		t.trash = append(t.trash, Removed{Removal: x})
 	}
 	expired := max(time.Now().UnixMilli()-int64(all.Keep), 0)
 	t.cutoff = max(all.Emptied, store.Time(expired))
 	return t, nil
 }
 
-// paths finds where directories are, or were.
-type paths struct {
-	rows    *machine.Client
-	known   map[machine.Ino]string
-	removed map[machine.Ino]*machine.Removal
-}
-
-func (p *paths) fill(ctx context.Context, x *Removed) error {
-	dir, err := p.of(ctx, x.Dir)
-	if store.ReasonOf(err) == machine.ReasonStale { // a directory above it was freed
-		dir = p.known[x.Dir]
-	} else if err != nil {
-		return err
+// listWholeTrees is listTrash with all that was in each removed directory. Ranges are listed one after
+// another, so a listing can have a directory without its last contents. The next listing has those.
+func listWholeTrees(ctx context.Context, rows *machine.Client) (*trashListing, error) {
+	first, err := rows.Trash(ctx, machine.MaxPage)
+	if err != nil {
+		return nil, err
 	}
-	x.Path = path.Join(dir, x.Name)
-	return nil
-}
-
-func (p *paths) of(ctx context.Context, dir machine.Ino) (string, error) {
-	if at, ok := p.known[dir]; ok {
-		return at, nil
+	t, err := listTrash(ctx, rows)
+	if err != nil {
+		return nil, err
 	}
-	p.known[dir] = fmt.Sprintf("/(%v)", dir) // for now; directories that move meanwhile can form a cycle
-	up, name := machine.Ino(0), ""
-	if r := p.removed[dir]; r != nil {
-		up, name = r.Dir, r.Name
-	} else {
-		a, err := p.rows.Attr(ctx, dir)
-		if err != nil {
-			return "", err
-		}
-		up = a.Parent
-		if name, err = p.nameIn(ctx, up, dir); err != nil {
-			return "", err
+	keep := map[machine.TrashKey]bool{}
+	var dirs []machine.Ino // whose contents are kept
+	add := func(x *machine.Removal) {
+		keep[x.Key()] = true
+		if x.Attr.Type == machine.TypeDir {
+			dirs = append(dirs, x.Attr.Ino)
 		}
 	}
-	at, err := p.of(ctx, up)
-	if err == nil {
-		at = path.Join(at, name)
-		p.known[dir] = at
+	for i := range first.List {
+		add(&first.List[i])
 	}
-	return at, err
-}
-
-// nameIn looks through a directory for the name of another.
-func (p *paths) nameIn(ctx context.Context, dir, n machine.Ino) (string, error) {
-	for after := uint64(0); ; {
-		l, err := p.rows.Entries(ctx, dir, after, machine.MaxPage, false)
-		if err != nil {
-			return "", err
-		}
-		for _, e := range l.List {
-			if e.Ino == n {
-				return e.Name, nil
-			}
-			after = e.Cookie
-		}
-		if l.End {
-			return fmt.Sprintf("(%v)", n), nil // it was moved or removed just now
+	late := map[machine.Ino][]*machine.Removal{} // by directory
+	for i := range t.trash {
+		if x := &t.trash[i].Removal; !keep[x.Key()] {
+			late[x.Dir] = append(late[x.Dir], x)
 		}
 	}
+	for i := 0; i < len(dirs); i++ {
+		for _, x := range late[dirs[i]] {
+			add(x)
+		}
+		delete(late, dirs[i])
+	}
+	t.trash = slices.DeleteFunc(t.trash, func(x Removed) bool { return !keep[x.Key()] })
+	return t, nil
 }

@@ -1,0 +1,112 @@
+package catalog
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// interrupted is a store that calls a function before its query with a number.
+type interrupted struct {
+	store.Store
+	left int
+	do   func()
+}
+
+func (s *interrupted) Ask(ctx context.Context, ns store.NS, key, query []byte) ([]byte, error) {
+	s.left--
+	if s.left == 0 {
+		s.do()
+	}
+	return s.Store.Ask(ctx, ns, key, query)
+}
+
+// beforeEachQuery restores once for each of the restore's queries, in a new filesystem, and runs a change before that query.
+func beforeEachQuery(t *testing.T, kind string, prepare func(*shell) (RestoreOptions, func()), check func(*shell, *Restored, error)) {
+	for at := 1; ; at++ {
+		s := newShell(t, kind)
+		o, change := prepare(s)
+		st := &interrupted{s.c.store, at, change}
+		r, err := process(st).Restore(ctx, s.f, o)
+		if st.left > 0 {
+			return
+		}
+		check(s, r, err)
+	}
+}
+
+func (s *shell) namesBelow(dir string) []string { return slices.Sorted(maps.Keys(s.tree(dir))) }
+
+func TestRestoreOfATreeWhoseRemovalEndsMeanwhile(t *testing.T) {
+	restored := 0
+	prepare := func(s *shell) (RestoreOptions, func()) {
+		s.make("/d/")
+		var subs []string
+		for i := range 8 {
+			sub := fmt.Sprintf("/d/%d/", i)
+			s.make(sub, sub+"early", sub+"late")
+			subs = append(subs, sub)
+		}
+		require.True(t, slices.ContainsFunc(subs, func(sub string) bool { return s.find(sub)+8*machine.RegionSize <= s.find("/d") }), "one is in an earlier range")
+		s.as(1).listing()
+		for _, sub := range subs {
+			s.remove(sub + "early")
+		}
+		return RestoreOptions{Path: "/d"}, func() {
+			for _, sub := range subs {
+				s.remove(sub+"late", sub)
+			}
+			s.remove("/d/")
+		}
+	}
+	beforeEachQuery(t, split, prepare, func(s *shell, _ *Restored, err error) {
+		if store.Is(err, store.KindNotFound) { // the directory still existed
+			s.restore(RestoreOptions{Path: "/d"})
+		} else {
+			require.NoError(t, err)
+			restored++
+		}
+		require.Len(t, s.namesBelow("/d"), 8*3)
+	})
+	require.Greater(t, restored, 1)
+}
+
+func TestRestoreByTimeFromADirectoryThatGoesMeanwhile(t *testing.T) {
+	for _, kind := range []string{whole, split} {
+		for _, how := range []string{"removed", "moved"} {
+			t.Run(kind+"/"+how, func(t *testing.T) {
+				prepare := func(s *shell) (RestoreOptions, func()) {
+					s.make("/p/", "/p/other/", "/p/d/", "/p/d/f")
+					since := s.wait(time.Minute)
+					s.wait(time.Minute)
+					s.as(1).remove("/p/d/f")
+					return RestoreOptions{Path: "/p", At: since}, func() {
+						if how == "moved" {
+							_, err := s.rows.Rename(ctx, &machine.Rename{Caller: s.who, Dir: s.find("/p"), Name: "d", ToDir: s.find("/p/other"), ToName: "d"})
+							require.NoError(t, err)
+						} else if len(s.tree("/p/d")) == 0 {
+							s.remove("/p/d/")
+						}
+					}
+				}
+				beforeEachQuery(t, kind, prepare, func(s *shell, r *Restored, err error) {
+					require.NoError(t, err)
+					if len(r.Skipped) > 0 { // the directory went after its path was found
+						require.Contains(t, pathsOf(r.Skipped), "/p/d/f")
+						s.restore(RestoreOptions{Path: "/p", At: time.UnixMilli(int64(r.At))})
+					}
+					names := s.namesBelow("/p")
+					require.True(t, slices.Contains(names, "d/f") || slices.Contains(names, "other/d/f"), "%v", names)
+				})
+			})
+		}
+	}
+}

@@ -1,0 +1,101 @@
+package catalog
+
+import (
+	"context"
+	"fmt"
+	"path"
+
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// paths finds where directories are, or were.
+type paths struct {
+	rows    *machine.Client
+	known   map[machine.Ino]string
+	removed map[machine.Ino]*machine.Removal
+}
+
+// addRemoved notes the directories of a listing of the trash.
+func (p *paths) addRemoved(list []machine.Removal) {
+	for i := range list {
+		if list[i].Attr.Type == machine.TypeDir {
+			p.removed[list[i].Attr.Ino] = &list[i]
+		}
+	}
+}
+
+func (p *paths) fill(ctx context.Context, x *Removed) error {
+	dir, err := p.of(ctx, x.Dir)
+	if store.ReasonOf(err) == machine.ReasonStale { // a directory above it was freed
+		dir = p.known[x.Dir]
+	} else if err != nil {
+		return err
+	}
+	x.Path = path.Join(dir, x.Name)
+	return nil
+}
+
+func (p *paths) of(ctx context.Context, dir machine.Ino) (string, error) {
+	if at, ok := p.known[dir]; ok {
+		return at, nil
+	}
+	p.known[dir] = fmt.Sprintf("/(%v)", dir) // for now; directories that move meanwhile can form a cycle
+	up, name, err := p.lastPlace(ctx, dir)
+	if err != nil {
+		return "", err
+	}
+	at, err := p.of(ctx, up)
+	if err == nil {
+		at = path.Join(at, name)
+		p.known[dir] = at
+	}
+	return at, err
+}
+
+// lastPlace returns a directory's parent and name. The directory may be moved or removed meanwhile.
+func (p *paths) lastPlace(ctx context.Context, dir machine.Ino) (up machine.Ino, name string, err error) {
+	const tries = 4
+	for try := 0; try < tries && p.removed[dir] == nil; try++ {
+		a, err := p.rows.Attr(ctx, dir)
+		if err != nil {
+			return 0, "", err
+		}
+		up = a.Parent
+		if a.Links == 0 {
+			all, err := p.rows.Trash(ctx, machine.MaxPage)
+			if err != nil {
+				return 0, "", err
+			}
+			p.addRemoved(all.List)
+			break
+		}
+		name, err = p.nameIn(ctx, up, dir)
+		if name != "" || err != nil {
+			return up, name, err
+		}
+	}
+	if r := p.removed[dir]; r != nil {
+		return r.Dir, r.Name, nil
+	}
+	return up, fmt.Sprintf("(%v)", dir), nil
+}
+
+// nameIn looks through a directory for the name of another. It returns "" if that is not there.
+func (p *paths) nameIn(ctx context.Context, dir, n machine.Ino) (string, error) {
+	for after := uint64(0); ; {
+		l, err := p.rows.Entries(ctx, dir, after, machine.MaxPage, false)
+		if err != nil {
+			return "", err
+		}
+		for _, e := range l.List {
+			if e.Ino == n {
+				return e.Name, nil
+			}
+			after = e.Cookie
+		}
+		if l.End {
+			return "", nil
+		}
+	}
+}
