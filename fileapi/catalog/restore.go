@@ -99,6 +99,9 @@ func (c *Catalog) Restore(ctx context.Context, f *Filesystem, o RestoreOptions) 
 			r.last[x.Attr.Ino] = x.Removed
 		}
 	}
+	for n, dir := range p.paths.removed { // some were removed after the listing
+		r.last[n] = dir.Removed
+	}
 	return &p.Restored, r.run(context.WithoutCancel(ctx))
 }
 

@@ -14,18 +14,15 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// interrupted is a store that calls a function before its query with a number.
+// interrupted is a store that calls a function before each query.
 type interrupted struct {
 	store.Store
-	left int
-	do   func()
+	before func(machine.Opcode)
 }
 
 func (s *interrupted) Ask(ctx context.Context, ns store.NS, key, query []byte) ([]byte, error) {
-	s.left--
-	if s.left == 0 {
-		s.do()
-	}
+	_, op := machine.OpenMessage(query)
+	s.before(op)
 	return s.Store.Ask(ctx, ns, key, query)
 }
 
@@ -34,9 +31,15 @@ func beforeEachQuery(t *testing.T, kind string, prepare func(*shell) (RestoreOpt
 	for at := 1; ; at++ {
 		s := newShell(t, kind)
 		o, change := prepare(s)
-		st := &interrupted{s.c.store, at, change}
+		queries := 0
+		st := &interrupted{s.c.store, func(machine.Opcode) {
+			queries++
+			if queries == at {
+				change()
+			}
+		}}
 		r, err := process(st).Restore(ctx, s.f, o)
-		if st.left > 0 {
+		if queries < at {
 			return
 		}
 		check(s, r, err)
@@ -60,7 +63,7 @@ func TestRestoreOfATreeWhoseRemovalEndsMeanwhile(t *testing.T) {
 		for _, sub := range subs {
 			s.remove(sub + "early")
 		}
-		return RestoreOptions{Path: "/d"}, func() {
+		return RestoreOptions{Path: "/d", To: "/e"}, func() {
 			for _, sub := range subs {
 				s.remove(sub+"late", sub)
 			}
@@ -69,12 +72,12 @@ func TestRestoreOfATreeWhoseRemovalEndsMeanwhile(t *testing.T) {
 	}
 	beforeEachQuery(t, split, prepare, func(s *shell, _ *Restored, err error) {
 		if store.Is(err, store.KindNotFound) { // the directory still existed
-			s.restore(RestoreOptions{Path: "/d"})
+			s.restore(RestoreOptions{Path: "/d", To: "/e"})
 		} else {
 			require.NoError(t, err)
 			restored++
 		}
-		require.Len(t, s.namesBelow("/d"), 8*3)
+		require.Len(t, s.namesBelow("/e"), 8*3)
 	})
 	require.Greater(t, restored, 1)
 }
@@ -100,7 +103,7 @@ func TestRestoreByTimeFromADirectoryThatGoesMeanwhile(t *testing.T) {
 				beforeEachQuery(t, kind, prepare, func(s *shell, r *Restored, err error) {
 					require.NoError(t, err)
 					if len(r.Skipped) > 0 { // the directory went after its path was found
-						require.Contains(t, pathsOf(r.Skipped), "/p/d/f")
+						require.Equal(t, []string{"/p/d/f"}, pathsOf(r.Skipped))
 						s.restore(RestoreOptions{Path: "/p", At: time.UnixMilli(int64(r.At))})
 					}
 					names := s.namesBelow("/p")
@@ -108,5 +111,56 @@ func TestRestoreByTimeFromADirectoryThatGoesMeanwhile(t *testing.T) {
 				})
 			})
 		}
+	}
+}
+
+func TestRestoreInPlaceTakesNoOlderTreeForOneThatGoesMeanwhile(t *testing.T) {
+	prepare := func(s *shell) (RestoreOptions, func()) {
+		s.make("/d/", "/d/older")
+		s.as(1).remove("/d/older", "/d/")
+		s.wait(time.Hour)
+		s.make("/d/", "/d/newer")
+		return RestoreOptions{Path: "/d"}, func() { s.as(2).remove("/d/newer", "/d/") }
+	}
+	beforeEachQuery(t, split, prepare, func(s *shell, _ *Restored, err error) {
+		if store.Is(err, store.KindExists) {
+			s.restore(RestoreOptions{Path: "/d"})
+		} else {
+			require.NoError(t, err)
+		}
+		require.Equal(t, []string{"newer"}, s.namesBelow("/d"))
+	})
+}
+
+// The WAL is deleted between the two listings.
+func TestDatabaseIsRestoredWithAWALThatGoesMeanwhile(t *testing.T) {
+	s := newShell(t, whole)
+	s.make("/d/", dbFile, walFile)
+	s.as(1).remove(dbFile)
+	listings := 0
+	st := &interrupted{Store: s.c.store, before: func(op machine.Opcode) {
+		if op == machine.QueryRemovals {
+			listings++
+			if listings == 2 {
+				s.remove(walFile)
+			}
+		}
+	}}
+	r, err := process(st).Restore(ctx, s.f, RestoreOptions{Path: dbFile})
+	require.NoError(t, err)
+	require.Equal(t, []string{dbFile, walFile}, pathsOf(r.Names))
+}
+
+func TestExpiredDirectoryCostsNoListing(t *testing.T) {
+	s := newShell(t, split)
+	s.make("/d/")
+	dir := s.find("/d")
+	removed := s.wait(2 * time.Hour)
+	s.remove("/d/")
+	for cutoff, want := range map[time.Time]string{removed.Add(-time.Hour): "/d", removed.Add(time.Hour): fmt.Sprintf("/(%v)", dir)} {
+		p := &paths{rows: s.rows, cutoff: store.TimeOf(cutoff), known: map[machine.Ino]string{machine.Root: "/"}, removed: map[machine.Ino]*machine.Removal{}}
+		at, err := p.of(ctx, dir)
+		require.NoError(t, err)
+		require.Equal(t, want, at)
 	}
 }

@@ -90,7 +90,7 @@ func planRestore(ctx context.Context, f *Filesystem, rows *machine.Client, o Res
 	if len(chosen)+p.Left == 0 {
 		return nil, p.nothingFound(present)
 	}
-	if err := p.checkDestination(ctx); err != nil {
+	if err := p.checkDestination(ctx, present); err != nil {
 		return nil, err
 	}
 	if p.sinceTime() && p.Restored.At < p.cutoff && p.wasDirectory(present, chosen) {
@@ -162,7 +162,8 @@ func (p *restorePlan) nothingFound(present *machine.Attr) error {
 }
 
 // checkDestination rejects a destination that is taken, unless a restore by time fills it in place.
-func (p *restorePlan) checkDestination(ctx context.Context) error {
+// The path counts as taken if something was present before the listing, which may lack its removal.
+func (p *restorePlan) checkDestination(ctx context.Context, present *machine.Attr) error {
 	if p.To == p.Path && p.sinceTime() {
 		return nil
 	}
@@ -173,7 +174,7 @@ func (p *restorePlan) checkDestination(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if taken != nil {
+	if taken != nil || p.To == p.Path && present != nil {
 		return &store.Error{Op: "restore to", Kind: store.KindExists, Resource: fmt.Sprintf("%q", p.To), Hint: "rename what has the name now, or give --to with a path that does not exist"}
 	}
 	if p.To == p.Path {
@@ -193,7 +194,7 @@ func (p *restorePlan) lastRemoval(ctx context.Context) ([]*Removed, error) {
 	for i := range p.trash {
 		x := &p.trash[i]
 		children[x.Dir] = append(children[x.Dir], x)
-		if x.Name != path.Base(p.Path) || p.ID != "" && x.ID() != p.ID {
+		if x.late || x.Name != path.Base(p.Path) || p.ID != "" && x.ID() != p.ID {
 			continue
 		}
 		if err := p.paths.fill(ctx, x); err != nil {
@@ -256,7 +257,7 @@ func (p *restorePlan) deletedSince(ctx context.Context) (chosen []*Removed, err 
 	wanted := map[string]bool{p.Path: true} // paths that had more than temporary files
 	for i := range p.trash {
 		x := &p.trash[i]
-		if x.When() < since {
+		if x.late || x.When() < since {
 			continue
 		}
 		if err := p.paths.fill(ctx, x); err != nil {

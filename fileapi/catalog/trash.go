@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
@@ -16,6 +15,8 @@ import (
 type Removed struct {
 	machine.Removal
 	Path string // that it had last
+	// late says that it was removed during a restore's listing, which may lack what was removed before it.
+	late bool
 }
 
 // ID tells an entry of the trash from others with the same path.
@@ -77,18 +78,18 @@ func listTrash(ctx context.Context, rows *machine.Client) (*trashListing, error)
 	if err != nil {
 		return nil, err
 	}
-	t := &trashListing{paths: &paths{rows: rows, known: map[machine.Ino]string{machine.Root: "/"}, removed: map[machine.Ino]*machine.Removal{}}}
+	expired := max(time.Now().UnixMilli()-int64(all.Keep), 0)
+	t := &trashListing{cutoff: max(all.Emptied, store.Time(expired))}
+	t.paths = &paths{rows: rows, cutoff: t.cutoff, known: map[machine.Ino]string{machine.Root: "/"}, removed: map[machine.Ino]*machine.Removal{}}
 	t.paths.addRemoved(all.List)
 	for _, x := range all.List {
 		t.trash = append(t.trash, Removed{Removal: x})
 	}
-	expired := max(time.Now().UnixMilli()-int64(all.Keep), 0)
-	t.cutoff = max(all.Emptied, store.Time(expired))
 	return t, nil
 }
 
-// listWholeTrees is listTrash with all that was in each removed directory. Ranges are listed one after
-// another, so a listing can have a directory without its last contents. The next listing has those.
+// listWholeTrees is listTrash for a restore. Ranges are listed one after another, so a listing can have a
+// directory without its last contents. The next listing has those. All else that only that one has is late.
 func listWholeTrees(ctx context.Context, rows *machine.Client) (*trashListing, error) {
 	first, err := rows.Trash(ctx, machine.MaxPage)
 	if err != nil {
@@ -98,10 +99,10 @@ func listWholeTrees(ctx context.Context, rows *machine.Client) (*trashListing, e
 	if err != nil {
 		return nil, err
 	}
-	keep := map[machine.TrashKey]bool{}
-	var dirs []machine.Ino // whose contents are kept
+	settled := map[machine.TrashKey]bool{}
+	var dirs []machine.Ino // whose contents are settled
 	add := func(x *machine.Removal) {
-		keep[x.Key()] = true
+		settled[x.Key()] = true
 		if x.Attr.Type == machine.TypeDir {
 			dirs = append(dirs, x.Attr.Ino)
 		}
@@ -111,7 +112,7 @@ func listWholeTrees(ctx context.Context, rows *machine.Client) (*trashListing, e
 	}
 	late := map[machine.Ino][]*machine.Removal{} // by directory
 	for i := range t.trash {
-		if x := &t.trash[i].Removal; !keep[x.Key()] {
+		if x := &t.trash[i].Removal; !settled[x.Key()] {
 			late[x.Dir] = append(late[x.Dir], x)
 		}
 	}
@@ -121,6 +122,8 @@ func listWholeTrees(ctx context.Context, rows *machine.Client) (*trashListing, e
 		}
 		delete(late, dirs[i])
 	}
-	t.trash = slices.DeleteFunc(t.trash, func(x Removed) bool { return !keep[x.Key()] })
+	for i := range t.trash {
+		t.trash[i].late = !settled[t.trash[i].Key()]
+	}
 	return t, nil
 }

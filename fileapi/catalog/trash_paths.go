@@ -12,6 +12,7 @@ import (
 // paths finds where directories are, or were.
 type paths struct {
 	rows    *machine.Client
+	cutoff  store.Time // of the trash
 	known   map[machine.Ino]string
 	removed map[machine.Ino]*machine.Removal
 }
@@ -62,6 +63,9 @@ func (p *paths) lastPlace(ctx context.Context, dir machine.Ino) (up machine.Ino,
 			return 0, "", err
 		}
 		up = a.Parent
+		if a.Links == 0 && a.Ctime < p.cutoff.Std().UnixNano() { // it has expired, as many may have
+			break
+		}
 		if a.Links == 0 {
 			all, err := p.rows.Trash(ctx, machine.MaxPage)
 			if err != nil {
