@@ -241,7 +241,7 @@ func (a *attempt) end(err error) {
 	switch {
 	case a.staged > 0, a.sent && err != nil: // even a commit that failed may arrive once more
 		_ = c.resolve(a.holder, a.asked)
-	case a.sent:
+	case a.sent && slices.ContainsFunc(a.locks, func(s span) bool { return s.write }): // else there is no decision
 		_ = c.complete(a.holder, a.asked)
 	default:
 		_ = c.finish(&finish{id: a.id, unlock: true}, a.asked)

@@ -22,6 +22,9 @@ type Protocol struct {
 	// a writer. A command sees such a row as it was at some time after it took its last lock. It must be
 	// correct with that unless it also writes the row, which locks it as usual.
 	Unlocked store.Col
+	// OfRange are the columns that most requests read under their range's key, and OfKey those that they read
+	// under each key that they use. A rehearsal reads them together, to save round trips.
+	OfRange, OfKey []store.Col
 
 	// Run applies a command of the machine, and Answer answers a query.
 	Run    func(t *Txn, at store.Time, cmd []byte) ([]byte, error)

@@ -61,6 +61,8 @@ func (r *rehearsal) read(s span) (*row, error) {
 		q := &askRows{spans: []span{point(m.col, m.lo)}, ahead: firstAhead}
 		if i, _ := r.seen.find(m.col, m.lo); i > 0 && r.seen[i-1].col == m.col && r.seen[i-1].hi == m.lo {
 			q.ahead = laterAhead
+		} else {
+			q.spans = append(q.spans, r.likely(m.span)...)
 		}
 		var got pages
 		r.err = r.ask(m.lo, queryRows, q, &got)
@@ -69,6 +71,25 @@ func (r *rehearsal) read(s span) (*row, error) {
 		}
 	}
 	return nil, r.err
+}
+
+// likely returns the unknown rows that will probably be read after those of s.
+func (r *rehearsal) likely(s span) (spans []span) {
+	add := func(cols []store.Col, key string) {
+		for _, col := range cols {
+			if row := point(col, key); row != point(s.col, s.lo) {
+				spans = append(spans, r.seen.unknown(row)...)
+			}
+		}
+	}
+	switch {
+	case r.p.Own(s.col):
+		add(r.p.OfKey, s.lo[:KeySize])
+	case len(r.seen) == 0:
+		add(r.p.OfRange, string(r.p.rangeKey(r)))
+		add(r.p.OfKey, string(r.call.Key))
+	}
+	return spans
 }
 
 // NS implements [store.Reader].

@@ -25,6 +25,8 @@ var protocol = &intent.Protocol{
 	// row locks the list of its copies first, without which the session cannot end.
 	Unlocked: machine.ColSession,
 	Waiting:  touchWhileWaiting,
+	OfRange:  []store.Col{machine.ColLayout, machine.ColCopy, machine.ColNewest, machine.ColPendingUsage, machine.ColSession},
+	OfKey:    []store.Col{machine.ColInode, machine.ColEntry, machine.ColLease, machine.ColLock},
 }
 
 // ofInode reports whether a column's rows belong to the inode of their key.

@@ -156,6 +156,19 @@ func TestWorkInsideASubtreeNeedsNoIntent(t *testing.T) {
 	})
 }
 
+// Each query of a coordinator is a round trip, and they follow each other.
+func TestQueriesOfCommandsAcrossRanges(t *testing.T) {
+	inRanges(t, func(t *testing.T, e *ranged) {
+		e.make(e.a, "moved", machine.TypeFile, 0o666)
+		e.make(e.b, "other", machine.TypeFile, 0o666)
+		_, tryLock := e.contested()
+		tryLock(0)
+		count := func(command func()) int { return e.during(command, func(int) {}) }
+		assert.LessOrEqual(t, count(func() { tryLock(0) }), 4, "a lock that is taken")
+		assert.LessOrEqual(t, count(func() { require.NoError(t, e.move(e.a, "moved", e.b)) }), 7, "a rename")
+	})
+}
+
 // A removal's own range is merged away before each query of its coordinator, which then rehearses without a layout row.
 func TestRemovalSurvivesAMergeOfItsRange(t *testing.T) {
 	for at, merged := 1, true; merged; at++ {
