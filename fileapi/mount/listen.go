@@ -128,10 +128,21 @@ func (l *listener) look(life context.Context, s machine.SessionID, waits bool) (
 // run asks for leases, and gives back those that nobody uses. What fails is tried again.
 func (l *listener) run(life context.Context) {
 	for l.wait(life) {
-		l.turn <- struct{}{}
-		_ = l.tend(l.fs.ctx, l.fs.session.id())
-		<-l.turn
+		for life.Err() == nil && l.takeTurn() {
+		}
 	}
+}
+
+// takeTurn reports whether more leases may be wanted. It asks for one batch at most, because recalls
+// wait for the turn, and a reader can want new leases for ever.
+func (l *listener) takeTurn() (more bool) {
+	l.turn <- struct{}{}
+	defer func() { <-l.turn }()
+	s := l.fs.session.id()
+	if s == noSession || l.tend(l.fs.ctx, s) != nil || l.borrow(l.fs.ctx, s) != nil {
+		return false
+	}
+	return l.ask(l.fs.ctx, s)
 }
 
 func (l *listener) wait(ctx context.Context) bool {
@@ -152,11 +163,8 @@ func (l *listener) wait(ctx context.Context) bool {
 	return ctx.Err() == nil
 }
 
-// tend has the turn.
+// tend gives back the leases that are due.
 func (l *listener) tend(ctx context.Context, s machine.SessionID) error {
-	if s == noSession {
-		return nil
-	}
 	select {
 	case recalled := <-l.missed:
 		if err := l.yield(ctx, s, l.fs.leases.recall(recalled)); err != nil {
@@ -176,11 +184,9 @@ func (l *listener) tend(ctx context.Context, s machine.SessionID) error {
 		}
 	}
 	if d := l.fs.leases.evict(); len(d.all)+len(d.shown) > 0 {
-		if err := l.yield(ctx, s, d); err != nil {
-			return err
-		}
+		return l.yield(ctx, s, d)
 	}
-	return l.ask(ctx, s)
+	return nil
 }
 
 // yield gives leases back.
@@ -240,30 +246,23 @@ func (l *listener) borrow(ctx context.Context, s machine.SessionID) error {
 	return nil
 }
 
-// ask asks for the leases that are wanted, many with one command.
-func (l *listener) ask(ctx context.Context, s machine.SessionID) error {
-	if err := l.borrow(ctx, s); err != nil {
-		return err
+// ask asks for a batch of the leases that are wanted, and reports whether one was answered.
+func (l *listener) ask(ctx context.Context, s machine.SessionID) bool {
+	tickets := l.fs.leases.batch(s)
+	if len(tickets) == 0 {
+		return false
 	}
-	for {
-		tickets := l.fs.leases.batch(s)
-		if len(tickets) == 0 {
-			return nil
-		}
-		x := &machine.Lease{Caller: machine.Caller{Session: s}}
-		for _, t := range tickets {
-			x.Inos = append(x.Inos, t.n)
-		}
-		r, err := l.lease(ctx, x)
-		if unknown(err) {
-			l.fs.leases.unlist()
-		}
-		if err != nil {
-			r = &machine.Leased{}
-		}
-		l.fs.leases.grant(tickets, r)
-		if err != nil {
-			return err
-		}
+	x := &machine.Lease{Caller: machine.Caller{Session: s}}
+	for _, t := range tickets {
+		x.Inos = append(x.Inos, t.n)
 	}
+	r, err := l.lease(ctx, x)
+	if unknown(err) {
+		l.fs.leases.unlist()
+	}
+	if err != nil {
+		r = &machine.Leased{}
+	}
+	l.fs.leases.grant(tickets, r)
+	return err == nil
 }

@@ -2,9 +2,12 @@ package mount
 
 import (
 	"context"
+	"fmt"
+	"sync"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
@@ -208,5 +211,45 @@ func TestRecallsAreAnsweredBeforeFinalization(t *testing.T) {
 		e.requireLocked(b, db.n.no)
 		e.done(db)
 		e.done(log)
+	})
+}
+
+// A reader that always wants more leases delays a recall by one command, however slow the cluster is.
+func TestRecallsAreAnsweredBetweenRequestsForLeases(t *testing.T) {
+	const leaseTakes = 2 * batchEvery
+	bubble(t, func(t *testing.T, e *env) {
+		slowLeases := func(f *memstore.Faulty) {
+			f.BeforeDo = func(_ context.Context, _, cmd []byte) error {
+				if _, op := machine.OpenMessage(cmd); op == machine.OpLease {
+					time.Sleep(leaseTakes)
+				}
+				return nil
+			}
+		}
+		a, b := e.mount(slowLeases), e.mount()
+		log := e.create(b, "log", 0)
+		defer e.done(log)
+		var dirs []machine.Ino
+		for i := range 60 {
+			dirs = append(dirs, e.mkdirIn(b, machine.Root, fmt.Sprint(i)))
+			time.Sleep(3 * sweepEvery) // b keeps no delegation
+		}
+		e.known(a, log.n.no)
+
+		var reader sync.WaitGroup
+		defer reader.Wait()
+		reader.Go(func() {
+			for _, dir := range dirs {
+				for range patience {
+					_, err := a.Attr(ctx, dir)
+					assert.NoError(t, err)
+				}
+				time.Sleep(batchEvery / 2)
+			}
+		})
+		time.Sleep(2 * leaseTakes)
+		took := e.chmodTakes(b, log.n.no)
+		require.Positive(t, took, "there was a lease to recall")
+		require.Less(t, took, leaseTakes+time.Second)
 	})
 }
