@@ -30,17 +30,17 @@ type borrowing struct {
 	who uint32
 }
 
-// toBorrow returns the directories that are to be lent.
-func (l *leases) toBorrow(s machine.SessionID) (all []borrowing) {
+// toBorrow returns a directory that is to be lent, if there is one.
+func (l *leases) toBorrow(s machine.SessionID) (borrowing, bool) {
 	l.Lock()
 	defer l.Unlock()
 	for n, who := range l.borrow {
-		if k := l.known[n]; k != nil && k.granted && s != l.doubted && !l.restsLocked(n) {
-			all = append(all, borrowing{ticket{l, n, k, k.changes}, who})
+		delete(l.borrow, n)
+		if k := l.known[n]; k != nil && k.granted && !k.lent && s != l.doubted && !l.restsLocked(n) && !l.confined {
+			return borrowing{ticket{l, n, k, k.changes}, who}, true
 		}
 	}
-	clear(l.borrow)
-	return all
+	return borrowing{}, false
 }
 
 // borrowed notes that a directory is lent, unless it was recalled since.

@@ -133,16 +133,20 @@ func (l *listener) run(life context.Context) {
 	}
 }
 
-// takeTurn reports whether more leases may be wanted. It asks for one batch at most, because recalls
-// wait for the turn, and a reader can want new leases for ever.
+// takeTurn reports whether more leases may be wanted. It asks for one delegation and one batch at most,
+// because recalls wait for the turn, and programs can want new leases for ever.
 func (l *listener) takeTurn() (more bool) {
 	l.turn <- struct{}{}
 	defer func() { <-l.turn }()
 	s := l.fs.session.id()
-	if s == noSession || l.tend(l.fs.ctx, s) != nil || l.borrow(l.fs.ctx, s) != nil {
+	if s == noSession || l.tend(l.fs.ctx, s) != nil {
 		return false
 	}
-	return l.ask(l.fs.ctx, s)
+	borrowed, err := l.borrow(l.fs.ctx, s)
+	if err != nil {
+		return false
+	}
+	return l.ask(l.fs.ctx, s) || borrowed
 }
 
 func (l *listener) wait(ctx context.Context) bool {
@@ -222,28 +226,27 @@ func (l *listener) lease(ctx context.Context, x *machine.Lease) (*machine.Leased
 	return l.fs.rows.Lease(ctx, x)
 }
 
-// borrow asks for directories to be lent.
-func (l *listener) borrow(ctx context.Context, s machine.SessionID) error {
-	for _, t := range l.fs.leases.toBorrow(s) {
-		if err := l.fs.behind.settle(ctx); err != nil { // see lease
-			return err
-		}
-		r, err := l.fs.rows.Delegate(ctx, &machine.Delegate{Caller: machine.Caller{Session: s, UID: t.who}, Dir: t.n})
-		switch {
-		case store.ReasonOf(err) == machine.ReasonStale, store.Is(err, store.KindNoSpace):
-			continue
-		case store.Is(err, store.KindDenied), // it is confined to a directory, or to a user
-			store.Is(err, store.KindUnknownFormat): // the cluster is of an older release
-			l.fs.leases.unlendable()
-			return nil
-		case err != nil:
-			return err
-		}
-		if r.Granted {
-			l.fs.leases.borrowed(t.ticket, r)
-		}
+// borrow asks for a directory to be lent, and reports whether there was one to ask for.
+func (l *listener) borrow(ctx context.Context, s machine.SessionID) (asked bool, err error) {
+	t, ok := l.fs.leases.toBorrow(s)
+	if !ok {
+		return false, nil
 	}
-	return nil
+	if err := l.fs.behind.settle(ctx); err != nil { // see lease
+		return true, err
+	}
+	r, err := l.fs.rows.Delegate(ctx, &machine.Delegate{Caller: machine.Caller{Session: s, UID: t.who}, Dir: t.n})
+	switch {
+	case store.ReasonOf(err) == machine.ReasonStale, store.Is(err, store.KindNoSpace):
+	case store.Is(err, store.KindDenied), // it is confined to a directory, or to a user
+		store.Is(err, store.KindUnknownFormat): // the cluster is of an older release
+		l.fs.leases.unlendable()
+	case err != nil:
+		return true, err
+	case r.Granted:
+		l.fs.leases.borrowed(t.ticket, r)
+	}
+	return true, nil
 }
 
 // ask asks for a batch of the leases that are wanted, and reports whether one was answered.

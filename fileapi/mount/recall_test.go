@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -251,5 +252,42 @@ func TestRecallsAreAnsweredBetweenRequestsForLeases(t *testing.T) {
 		took := e.chmodTakes(b, log.n.no)
 		require.Positive(t, took, "there was a lease to recall")
 		require.Less(t, took, leaseTakes+time.Second)
+	})
+}
+
+func TestRecallsAreAnsweredBetweenRequestsForDelegations(t *testing.T) {
+	bubble(t, func(t *testing.T, e *env) {
+		var delegations atomic.Int32
+		slowDelegations := func(f *memstore.Faulty) {
+			f.BeforeDo = func(_ context.Context, _, cmd []byte) error {
+				if _, op := machine.OpenMessage(cmd); op == machine.OpDelegate {
+					delegations.Add(1)
+					time.Sleep(time.Second)
+				}
+				return nil
+			}
+		}
+		a, b := e.mount(slowDelegations), e.mount()
+		log := e.create(b, "log", 0)
+		defer e.done(log)
+		var dirs []machine.Ino
+		for i := range 10 {
+			dirs = append(dirs, e.mkdirIn(b, machine.Root, fmt.Sprint(i)))
+			time.Sleep(3 * sweepEvery) // b keeps no delegation
+		}
+		for _, n := range append(dirs, log.n.no) {
+			e.known(a, n)
+		}
+		for _, dir := range dirs {
+			for i := range borrowAfter {
+				e.mkdirIn(a, dir, fmt.Sprint(i))
+			}
+		}
+		time.Sleep(1500 * time.Millisecond)
+		took := e.chmodTakes(b, log.n.no)
+		require.Positive(t, took, "there was a lease to recall")
+		require.Less(t, took, 2*time.Second)
+		time.Sleep(time.Minute)
+		require.EqualValues(t, len(dirs), delegations.Load())
 	})
 }
