@@ -32,6 +32,9 @@ const (
 	reasonRecovery   = "as a SQLite recovery file, it could undo committed transactions"
 	reasonForeign    = "a SQLite recovery file at its destination may be of another database"
 	reasonLeftBehind = "this SQLite recovery file is still at the old path, and the database may need a copy of it"
+
+	reasonMeanwhile    = "it was deleted after the restore began"
+	reasonLostRecovery = "its SQLite recovery file was deleted after the restore began; restore it again to get both"
 )
 
 // RestoreOptions say what [Catalog.Restore] takes out of the trash.

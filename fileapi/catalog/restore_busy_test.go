@@ -3,7 +3,6 @@ package catalog
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"testing"
 	"time"
@@ -46,8 +45,6 @@ func beforeEachQuery(t *testing.T, kind string, prepare func(*shell) (RestoreOpt
 	}
 }
 
-func (s *shell) namesBelow(dir string) []string { return slices.Sorted(maps.Keys(s.tree(dir))) }
-
 func TestRestoreOfATreeWhoseRemovalEndsMeanwhile(t *testing.T) {
 	restored := 0
 	prepare := func(s *shell) (RestoreOptions, func()) {
@@ -77,7 +74,7 @@ func TestRestoreOfATreeWhoseRemovalEndsMeanwhile(t *testing.T) {
 			require.NoError(t, err)
 			restored++
 		}
-		require.Len(t, s.namesBelow("/e"), 8*3)
+		require.Len(t, s.names("/e"), 8*3)
 	})
 	require.Greater(t, restored, 1)
 }
@@ -106,7 +103,7 @@ func TestRestoreByTimeFromADirectoryThatGoesMeanwhile(t *testing.T) {
 						require.Equal(t, []string{"/p/d/f"}, pathsOf(r.Skipped))
 						s.restore(RestoreOptions{Path: "/p", At: time.UnixMilli(int64(r.At))})
 					}
-					names := s.namesBelow("/p")
+					names := s.names("/p")
 					require.True(t, slices.Contains(names, "d/f") || slices.Contains(names, "other/d/f"), "%v", names)
 				})
 			})
@@ -128,7 +125,7 @@ func TestRestoreInPlaceTakesNoOlderTreeForOneThatGoesMeanwhile(t *testing.T) {
 		} else {
 			require.NoError(t, err)
 		}
-		require.Equal(t, []string{"newer"}, s.namesBelow("/d"))
+		require.Equal(t, []string{"newer"}, s.names("/d"))
 	})
 }
 
@@ -162,5 +159,96 @@ func TestExpiredDirectoryCostsNoListing(t *testing.T) {
 		at, err := p.of(ctx, dir)
 		require.NoError(t, err)
 		require.Equal(t, want, at)
+	}
+}
+
+func TestDatabaseIsNotRestoredWithoutItsLaterWAL(t *testing.T) {
+	for _, gone := range [][]string{{walFile}, {walFile, "/d/"}} {
+		withheld := 0
+		o := RestoreOptions{Path: dbFile, To: "/copy"}
+		prepare := func(s *shell) (RestoreOptions, func()) {
+			s.make("/d/", dbFile, walFile)
+			s.write(dbFile, walFile)
+			s.as(1).remove(dbFile)
+			return o, func() { s.remove(gone...) }
+		}
+		beforeEachQuery(t, split, prepare, func(s *shell, r *Restored, err error) {
+			require.NoError(t, err)
+			if len(r.Names) == 0 {
+				withheld++
+				require.Equal(t, []string{"/copy"}, pathsOf(r.Skipped))
+				r = s.restore(o)
+			}
+			require.Equal(t, []string{"/copy", "/copy-wal"}, append(pathsOf(r.Names), pathsOf(r.Skipped)...))
+		})
+		require.Positive(t, withheld)
+	}
+}
+
+func TestRestoreByTimeListsTheRestOfADirectoryThatGoesMeanwhile(t *testing.T) {
+	listed := 0
+	prepare := func(s *shell) (RestoreOptions, func()) {
+		s.make("/p/", "/p/d/", "/p/d/a", "/p/d/b")
+		since := s.wait(time.Minute)
+		s.wait(time.Minute)
+		s.as(1).remove("/p/d/a")
+		return RestoreOptions{Path: "/p", At: since}, func() { s.remove("/p/d/b", "/p/d/") }
+	}
+	beforeEachQuery(t, split, prepare, func(s *shell, r *Restored, err error) {
+		require.NoError(t, err)
+		if slices.Contains(pathsOf(r.Skipped), "/p/d/b") {
+			listed++
+		}
+		if len(r.Skipped) > 0 {
+			s.restore(RestoreOptions{Path: "/p", At: time.UnixMilli(int64(r.At))})
+		}
+		require.Equal(t, []string{"d", "d/a", "d/b"}, s.names("/p"))
+	})
+	require.Positive(t, listed)
+}
+
+// measured is a store that counts the bytes of the replies to its queries.
+type measured struct {
+	store.Store
+	bytes int
+}
+
+func (s *measured) Ask(ctx context.Context, ns store.NS, key, query []byte) ([]byte, error) {
+	reply, err := s.Store.Ask(ctx, ns, key, query)
+	s.bytes += len(reply)
+	return reply, err
+}
+
+func TestDirectoriesThatGoDuringAListingCostNoListingEach(t *testing.T) {
+	for _, kind := range []string{whole, split} {
+		s := newShell(t, kind)
+		var dirs []string
+		for i := range 30 {
+			dir := fmt.Sprintf("/%d/", i)
+			s.make(dir)
+			for j := range 10 {
+				s.make(fmt.Sprint(dir, j))
+				s.remove(fmt.Sprint(dir, j))
+			}
+			dirs = append(dirs, dir)
+			s.wait(time.Second)
+		}
+		m := &measured{Store: s.c.store}
+		_, err := process(m).Rows(s.f).Trash(ctx, machine.MaxPage)
+		require.NoError(t, err)
+		once := m.bytes
+
+		m.bytes = 0
+		list, err := process(&interrupted{m, func(op machine.Opcode) {
+			if op == machine.QueryAttr && len(dirs) > 0 {
+				s.wait(time.Second)
+				s.remove(dirs[0])
+				dirs = dirs[1:]
+			}
+		}}).Trash(ctx, s.f)
+		require.NoError(t, err)
+		require.Empty(t, dirs)
+		require.Equal(t, "/29/9", list[len(list)-1].Path)
+		require.Less(t, m.bytes, 2*once)
 	}
 }

@@ -142,6 +142,11 @@ func (p *restorePlan) destination(x *Removed) string {
 	return p.To + strings.TrimPrefix(x.Path, p.Path) // which may be the suffix of a recovery file
 }
 
+// covers reports whether a source is at or below the path.
+func (p *restorePlan) covers(source string) bool {
+	return source == p.Path || strings.HasPrefix(source, strings.TrimSuffix(p.Path, "/")+"/")
+}
+
 func (p *restorePlan) sinceTime() bool { return !p.RestoreOptions.At.IsZero() }
 
 // find returns what is at a path now, or nil.
@@ -263,7 +268,7 @@ func (p *restorePlan) deletedSince(ctx context.Context) (chosen []*Removed, err 
 		if err := p.paths.fill(ctx, x); err != nil {
 			return nil, err
 		}
-		if x.Path != p.Path && !strings.HasPrefix(x.Path, strings.TrimSuffix(p.Path, "/")+"/") {
+		if !p.covers(x.Path) {
 			continue
 		}
 		below = append(below, x)
@@ -315,6 +320,9 @@ func (p *restorePlan) place(ctx context.Context, chosen []*Removed) error {
 		if err := p.addWithRecoveryFiles(ctx, x); err != nil {
 			return err
 		}
+	}
+	if err := p.checkLaterDeletions(ctx); err != nil {
+		return err
 	}
 	p.keepMtimes(chosen)
 	p.listUncertain()

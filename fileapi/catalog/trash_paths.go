@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"path"
+	"time"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/store"
@@ -67,11 +68,9 @@ func (p *paths) lastPlace(ctx context.Context, dir machine.Ino) (up machine.Ino,
 			break
 		}
 		if a.Links == 0 {
-			all, err := p.rows.Trash(ctx, machine.MaxPage)
-			if err != nil {
+			if err := p.findRemoval(ctx, a); err != nil {
 				return 0, "", err
 			}
-			p.addRemoved(all.List)
 			break
 		}
 		name, err = p.nameIn(ctx, up, dir)
@@ -83,6 +82,19 @@ func (p *paths) lastPlace(ctx context.Context, dir machine.Ino) (up machine.Ino,
 		return r.Dir, r.Name, nil
 	}
 	return up, fmt.Sprintf("(%v)", dir), nil
+}
+
+// findRemoval notes a directory that was removed after the listing. An `rm -r` can remove thousands
+// of those, so it reads the older trash only if the directory's clock was far ahead.
+func (p *paths) findRemoval(ctx context.Context, dir *machine.Attr) error {
+	for _, since := range []store.Time{store.TimeOf(time.Unix(0, dir.Ctime).Add(-clockLead)), 0} {
+		list, err := p.rows.TrashBeside(ctx, dir.Ino, since)
+		p.addRemoved(list)
+		if err != nil || p.removed[dir.Ino] != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // nameIn looks through a directory for the name of another. It returns "" if that is not there.

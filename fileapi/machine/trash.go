@@ -111,7 +111,7 @@ func (c *Client) Trash(ctx context.Context, pageSize int) (*Trash, error) {
 	}
 	all := &Trash{Next: Root}
 	for all.Next != 0 && !all.Next.Past() { // the keys of snapshots have no rows, and lead to other ranges
-		t, err := c.trashOfRange(ctx, all.Next, uint32(pageSize))
+		t, err := c.trashOfRange(ctx, all.Next, 0, uint32(pageSize))
 		if store.Is(err, store.KindUnknownFormat) { // a node of an older release
 			return c.lastNames(ctx, uint32(pageSize), all.Emptied)
 		}
@@ -125,11 +125,27 @@ func (c *Client) Trash(ctx context.Context, pageSize int) (*Trash, error) {
 	return all, nil
 }
 
-// trashOfRange lists the regions from start to the end of its range.
-func (c *Client) trashOfRange(ctx context.Context, start Ino, pageSize uint32) (*Trash, error) {
+// TrashBeside returns at least the names that were removed since a time and whose inodes are in the region of n.
+func (c *Client) TrashBeside(ctx context.Context, n Ino, since store.Time) ([]Removal, error) {
+	layout, err := c.Layout(ctx)
+	var t *Trash
+	if err == nil {
+		t, err = c.trashOfRange(ctx, layout.Region(n), since, MaxPage)
+	}
+	if store.Is(err, store.KindUnknownFormat) { // a node of an older release
+		t, err = c.lastNames(ctx, MaxPage, 0)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return t.List, nil
+}
+
+// trashOfRange lists the regions from start to the end of its range, from a time on.
+func (c *Client) trashOfRange(ctx context.Context, start Ino, since store.Time, pageSize uint32) (*Trash, error) {
 	all := &Trash{}
 	for !all.End {
-		q := &AskRemovals{Start: start, Max: pageSize}
+		q := &AskRemovals{Start: start, From: LastNameRow(since, 0), Max: pageSize}
 		if len(all.List) > 0 {
 			q.From = append(all.List[len(all.List)-1].row(), 0)
 		}
