@@ -226,14 +226,14 @@ func (l *listener) lease(ctx context.Context, x *machine.Lease) (*machine.Leased
 	return l.fs.rows.Lease(ctx, x)
 }
 
-// borrow asks for a directory to be lent, and reports whether there was one to ask for.
-func (l *listener) borrow(ctx context.Context, s machine.SessionID) (asked bool, err error) {
+// borrow asks for a directory to be lent, and reports whether it was. One with a quota is refused each time.
+func (l *listener) borrow(ctx context.Context, s machine.SessionID) (granted bool, err error) {
 	t, ok := l.fs.leases.toBorrow(s)
 	if !ok {
 		return false, nil
 	}
 	if err := l.fs.behind.settle(ctx); err != nil { // see lease
-		return true, err
+		return false, err
 	}
 	r, err := l.fs.rows.Delegate(ctx, &machine.Delegate{Caller: machine.Caller{Session: s, UID: t.who}, Dir: t.n})
 	switch {
@@ -242,11 +242,12 @@ func (l *listener) borrow(ctx context.Context, s machine.SessionID) (asked bool,
 		store.Is(err, store.KindUnknownFormat): // the cluster is of an older release
 		l.fs.leases.unlendable()
 	case err != nil:
-		return true, err
+		return false, err
 	case r.Granted:
 		l.fs.leases.borrowed(t.ticket, r)
+		return true, nil
 	}
-	return true, nil
+	return false, nil
 }
 
 // ask asks for a batch of the leases that are wanted, and reports whether one was answered.

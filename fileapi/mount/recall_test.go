@@ -291,3 +291,26 @@ func TestRecallsAreAnsweredBetweenRequestsForDelegations(t *testing.T) {
 		require.EqualValues(t, len(dirs), delegations.Load())
 	})
 }
+
+func TestRefusedDelegationIsNotRequestedForEachChange(t *testing.T) {
+	bubble(t, func(t *testing.T, e *env) {
+		var requests atomic.Int32
+		a := e.mount(func(f *memstore.Faulty) {
+			f.BeforeDo = func(_ context.Context, _, cmd []byte) error {
+				if _, op := machine.OpenMessage(cmd); op != machine.OpDelegate {
+					time.Sleep(time.Millisecond)
+					return nil
+				}
+				requests.Add(1)
+				time.Sleep(2 * time.Millisecond)
+				return store.Errorf(store.KindNoSpace, "delegate", "refused")
+			}
+		})
+		e.known(a, machine.Root)
+		for i := range 1000 {
+			e.mkdirIn(a, machine.Root, fmt.Sprint(i))
+		}
+		require.Positive(t, requests.Load())
+		require.Less(t, requests.Load(), int32(100))
+	})
+}
