@@ -34,7 +34,7 @@ const (
 	reasonLeftBehind = "this SQLite recovery file is still at the old path, and the database may need a copy of it"
 
 	reasonMeanwhile    = "it was deleted after the restore began"
-	reasonLostRecovery = "its SQLite recovery file was deleted after the restore began; restore it again to get both"
+	reasonLostRecovery = "its SQLite recovery file was deleted after the restore began; restore it alone to get both"
 )
 
 // RestoreOptions say what [Catalog.Restore] takes out of the trash.

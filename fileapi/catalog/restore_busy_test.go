@@ -155,7 +155,7 @@ func TestExpiredDirectoryCostsNoListing(t *testing.T) {
 	removed := s.wait(2 * time.Hour)
 	s.remove("/d/")
 	for cutoff, want := range map[time.Time]string{removed.Add(-time.Hour): "/d", removed.Add(time.Hour): fmt.Sprintf("/(%v)", dir)} {
-		p := &paths{rows: s.rows, cutoff: store.TimeOf(cutoff), known: map[machine.Ino]string{machine.Root: "/"}, removed: map[machine.Ino]*machine.Removal{}}
+		p := newPaths(s.rows, store.TimeOf(cutoff))
 		at, err := p.of(ctx, dir)
 		require.NoError(t, err)
 		require.Equal(t, want, at)
@@ -177,6 +177,7 @@ func TestDatabaseIsNotRestoredWithoutItsLaterWAL(t *testing.T) {
 			if len(r.Names) == 0 {
 				withheld++
 				require.Equal(t, []string{"/copy"}, pathsOf(r.Skipped))
+				require.Equal(t, dbFile, r.Skipped[0].Source)
 				r = s.restore(o)
 			}
 			require.Equal(t, []string{"/copy", "/copy-wal"}, append(pathsOf(r.Names), pathsOf(r.Skipped)...))
@@ -188,11 +189,13 @@ func TestDatabaseIsNotRestoredWithoutItsLaterWAL(t *testing.T) {
 func TestRestoreByTimeListsTheRestOfADirectoryThatGoesMeanwhile(t *testing.T) {
 	listed := 0
 	prepare := func(s *shell) (RestoreOptions, func()) {
-		s.make("/p/", "/p/d/", "/p/d/a", "/p/d/b")
+		s.make("/p/", "/p/d/", "/p/d/sub/", "/p/d/sub/a", "/p/d/b")
+		_, err := s.rows.SetAttr(ctx, &machine.SetAttr{Caller: s.who, Ino: s.find("/p/d"), Set: machine.SetMode, Mode: 0o700})
+		require.NoError(t, err)
 		since := s.wait(time.Minute)
 		s.wait(time.Minute)
-		s.as(1).remove("/p/d/a")
-		return RestoreOptions{Path: "/p", At: since}, func() { s.remove("/p/d/b", "/p/d/") }
+		s.as(1).remove("/p/d/sub/a")
+		return RestoreOptions{Path: "/p", At: since}, func() { s.remove("/p/d/sub/", "/p/d/b", "/p/d/") }
 	}
 	beforeEachQuery(t, split, prepare, func(s *shell, r *Restored, err error) {
 		require.NoError(t, err)
@@ -202,7 +205,10 @@ func TestRestoreByTimeListsTheRestOfADirectoryThatGoesMeanwhile(t *testing.T) {
 		if len(r.Skipped) > 0 {
 			s.restore(RestoreOptions{Path: "/p", At: time.UnixMilli(int64(r.At))})
 		}
-		require.Equal(t, []string{"d", "d/a", "d/b"}, s.names("/p"))
+		require.Equal(t, []string{"d", "d/b", "d/sub", "d/sub/a"}, s.names("/p"))
+		dir, err := s.rows.Attr(ctx, s.find("/p/d"))
+		require.NoError(t, err)
+		require.EqualValues(t, 0o700, dir.Mode)
 	})
 	require.Positive(t, listed)
 }

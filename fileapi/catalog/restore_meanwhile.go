@@ -19,12 +19,14 @@ func (p *restorePlan) checkLaterDeletions(ctx context.Context) error {
 	moved := map[place]*step{} // the steps that take a name away from a directory that may have lost more
 	dirs := map[machine.Ino]bool{}
 	for _, s := range p.steps {
-		if s.from != nil && !p.inPlace(&Removed{Removal: *s.from}, s.path) && !settled(p.paths.removed[s.from.Dir]) {
+		if s.from == nil {
+			dirs[s.like] = true
+		} else if !p.inPlace(&Removed{Removal: *s.from}, s.path) && !settled(p.paths.removed[s.from.Dir]) {
 			moved[place{s.from.Dir, s.from.Name}] = s
 			dirs[s.from.Dir] = true
 		}
 	}
-	if len(moved) == 0 {
+	if len(dirs) == 0 {
 		return nil
 	}
 	now, err := listTrash(ctx, p.rows)
@@ -42,7 +44,7 @@ func (p *restorePlan) checkLaterDeletions(ctx context.Context) error {
 		database := moved[place{x.Dir, sqlitefile.Database(x.Name)}]
 		switch {
 		case listed[x.Key()] == nil && mayNeed(database, x):
-			p.withhold(database)
+			p.withhold(database, sqlitefile.Database(x.Path))
 		case now.paths.removed[x.Dir] != nil && p.omits(x):
 			p.doubtful = append(p.doubtful, doubt{x, reasonMeanwhile})
 		}
@@ -59,7 +61,7 @@ func mayNeed(database *step, r *Removed) bool {
 }
 
 // withhold takes a database and its recovery files out of the plan.
-func (p *restorePlan) withhold(database *step) {
+func (p *restorePlan) withhold(database *step, source string) {
 	p.Skipped = slices.DeleteFunc(p.Skipped, func(x RestoredName) bool {
 		return x.Reason == reasonLeftBehind && sqlitefile.Database(x.Path) == database.path
 	})
@@ -67,6 +69,7 @@ func (p *restorePlan) withhold(database *step) {
 		switch database.path {
 		case s.path:
 			p.skip(s, reasonLostRecovery)
+			p.Skipped[len(p.Skipped)-1].Source = source
 		case s.database:
 			p.skip(s, reasonDatabase)
 		default:

@@ -413,11 +413,10 @@ func (p *restorePlan) addDirectoryOf(ctx context.Context, s *step) error {
 	if s.from != nil {
 		original = s.from.Dir
 	} else {
-		a, err := p.rows.Attr(ctx, s.like)
+		original, err = p.paths.parentOf(ctx, s.like)
 		if err != nil {
 			return err
 		}
-		original = a.Parent
 	}
 	return p.add(ctx, &step{path: dir, from: p.paths.removed[original], like: original})
 }

@@ -80,7 +80,7 @@ func listTrash(ctx context.Context, rows *machine.Client) (*trashListing, error)
 	}
 	expired := max(time.Now().UnixMilli()-int64(all.Keep), 0)
 	t := &trashListing{cutoff: max(all.Emptied, store.Time(expired))}
-	t.paths = &paths{rows: rows, cutoff: t.cutoff, known: map[machine.Ino]string{machine.Root: "/"}, removed: map[machine.Ino]*machine.Removal{}}
+	t.paths = newPaths(rows, t.cutoff)
 	t.paths.addRemoved(all.List)
 	for _, x := range all.List {
 		t.trash = append(t.trash, Removed{Removal: x})

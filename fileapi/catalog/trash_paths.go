@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"path"
@@ -15,7 +16,15 @@ type paths struct {
 	rows    *machine.Client
 	cutoff  store.Time // of the trash
 	known   map[machine.Ino]string
+	parents map[machine.Ino]machine.Ino // as in the known paths; a removed directory's inode names the root
 	removed map[machine.Ino]*machine.Removal
+}
+
+func newPaths(rows *machine.Client, cutoff store.Time) *paths {
+	return &paths{
+		rows: rows, cutoff: cutoff, known: map[machine.Ino]string{machine.Root: "/"},
+		parents: map[machine.Ino]machine.Ino{}, removed: map[machine.Ino]*machine.Removal{},
+	}
 }
 
 // addRemoved notes the directories of a listing of the trash.
@@ -47,12 +56,21 @@ func (p *paths) of(ctx context.Context, dir machine.Ino) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	p.parents[dir] = up
 	at, err := p.of(ctx, up)
 	if err == nil {
 		at = path.Join(at, name)
 		p.known[dir] = at
 	}
 	return at, err
+}
+
+// parentOf returns the directory above one in its path.
+func (p *paths) parentOf(ctx context.Context, dir machine.Ino) (machine.Ino, error) {
+	if _, err := p.of(ctx, dir); err != nil && store.ReasonOf(err) != machine.ReasonStale {
+		return 0, err
+	}
+	return cmp.Or(p.parents[dir], machine.Root), nil
 }
 
 // lastPlace returns a directory's parent and name. The directory may be moved or removed meanwhile.
