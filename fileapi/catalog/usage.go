@@ -84,7 +84,7 @@ func (c *Catalog) Directory(ctx context.Context, f *Filesystem, path string) (*m
 
 // PathOf returns where a directory is now. One that is gone is [store.KindNotFound].
 func (c *Catalog) PathOf(ctx context.Context, f *Filesystem, dir machine.Ino) (string, error) {
-	p := paths{rows: c.Rows(f), known: map[machine.Ino]string{machine.Root: "/"}}
+	p := newPaths(c.Rows(f), 0)
 	a, err := p.rows.Attr(ctx, dir)
 	if err == nil && a.Links == 0 {
 		err = store.Errorf(store.KindNotFound, "find directory", "%v has no name any more", dir)
