@@ -38,7 +38,7 @@ type Host struct {
 	cancel   context.CancelFunc
 	tasks    tasks          // goroutines that outlive a call
 	givenUp  chan struct{}  // closed when the guard tripped
-	serveEnd sync.WaitGroup // calls being served
+	serveEnd sync.WaitGroup // calls being served, and open snapshots
 
 	mu     sync.Mutex
 	groups map[GroupID]*Group
@@ -206,7 +206,8 @@ func (h *Host) Stored() []GroupID {
 	return out
 }
 
-// Close stops all groups and flushes. The fabric should be closed after it.
+// Close stops all groups, waits until every [Snapshot] is closed, and flushes. The
+// fabric should be closed after it.
 func (h *Host) Close() error {
 	if err := h.stop(); err != nil {
 		return err

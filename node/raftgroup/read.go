@@ -40,13 +40,19 @@ func (r *readRound) release() {
 	if r.refs.Add(-1) == 0 && r.snap != nil {
 		_ = r.snap.Close() // a snapshot holds no file of its own
 		r.of.unpinRows()
+		r.of.h.serveEnd.Done()
 	}
 }
 
-// open takes the round's snapshot, unless the replica is quarantined.
+// open takes the round's snapshot, unless the replica is quarantined or the host is closing.
+// The host waits for its release, because Pebble panics if it is closed under a reader.
 func (r *readRound) open(g *Group) error {
 	if err := g.pinRows(); err != nil {
 		return err
+	}
+	if !g.h.enter() {
+		g.unpinRows()
+		return g.unavailable("the replica is stopped")
 	}
 	r.snap, r.of = g.h.db.NewSnapshot(), g
 	return nil

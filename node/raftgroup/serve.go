@@ -106,7 +106,7 @@ func (h *Host) handle(m *rpc.FrameMethod, fn handler) {
 	})
 }
 
-// enter counts a call that is served, unless the host is closing.
+// enter counts a call that is served or a snapshot that is taken, unless the host is closing.
 func (h *Host) enter() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
