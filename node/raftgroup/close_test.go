@@ -1,6 +1,7 @@
 package raftgroup
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 	"testing/synctest"
@@ -60,4 +61,41 @@ func TestHostClosesAfterItsReaders(t *testing.T) {
 			})
 		}
 	}
+}
+
+// slowApplier applies no command until release is closed.
+type slowApplier struct {
+	counters
+	release chan struct{}
+}
+
+func (a *slowApplier) Apply(tx *Txn, at store.Time, cmd []byte) ([]byte, error) {
+	<-a.release
+	return a.counters.Apply(tx, at, cmd)
+}
+
+// Only the first caller of Raft's Shutdown can wait for its goroutines, which use the rows.
+func TestHostClosesAfterTheGoroutinesOfAHaltedReplica(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 1)
+		n := c.nodes[0]
+		c.startHost(n)
+		defer n.fab.Close()
+		app := &slowApplier{release: make(chan struct{})}
+		var err error
+		n.g, err = n.Start(GroupConfig{ID: testGroup, Members: c.founders()}, app)
+		require.NoError(t, err)
+		c.leader()
+		go n.g.Propose(t.Context(), Command{Client: 1, Seq: 1, Data: []byte("add a")})
+		time.Sleep(time.Second)
+		n.g.fsm.halt(errors.New("as asked"))
+		time.Sleep(time.Second)
+
+		ended := make(chan error, 1)
+		go func() { ended <- n.Host.Close() }()
+		time.Sleep(time.Minute)
+		require.Empty(t, ended)
+		close(app.release)
+		require.NoError(t, <-ended)
+	})
 }

@@ -287,7 +287,8 @@ func (g *Group) halted(err error) {
 	if g.started.Load() {
 		g.tasks.run(func() {
 			g.drain(g.unavailable("the replica halted"))
-			g.raft.Shutdown()
+			// Only the first Shutdown waits for Raft's goroutines, so stop relies on this task.
+			_ = g.raft.Shutdown().Error()
 		})
 	}
 }
