@@ -40,6 +40,7 @@ type diskPaths struct {
 	turn         chan struct{}
 	all          []*diskPath
 	unregistered bool // the last registration failed
+	closed       bool // tables is released, so no disk can be opened
 
 	blocked atomic.Pointer[[]uint32] // disks that the host keeps closed, for heartbeats
 
@@ -78,10 +79,14 @@ func newDiskPaths(configured []config.Disk) *diskPaths {
 func (ps *diskPaths) lock(ctx context.Context) error {
 	select {
 	case ps.turn <- struct{}{}:
-		return nil
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+	if ps.closed {
+		ps.unlock()
+		return store.Errorf(store.KindUnavailable, "change disks", "the node is stopping; try again after it has started")
+	}
+	return nil
 }
 
 func (ps *diskPaths) unlock() { <-ps.turn }
