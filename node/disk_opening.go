@@ -99,26 +99,3 @@ func (s *diskSet) dropOpening(p *diskPath) {
 		}
 	}()
 }
-
-// closePaths refuses further disk commands, drops the openings and releases the table cache.
-// Each open disk has its own reference to that.
-func (s *diskSet) closePaths() error {
-	release := func() {
-		defer s.paths.unlock()
-		s.paths.closed = true
-		for _, p := range s.paths.all {
-			s.dropOpening(p)
-		}
-		s.paths.tables.Unref()
-	}
-	select {
-	case s.paths.turn <- struct{}{}:
-		release()
-	default: // a command is still running; it may yet open a disk, or hang
-		go func() {
-			s.paths.turn <- struct{}{}
-			release()
-		}()
-	}
-	return nil
-}

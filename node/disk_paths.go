@@ -40,8 +40,8 @@ type diskPaths struct {
 	turn         chan struct{}
 	all          []*diskPath
 	unregistered bool // the last registration failed
-	closed       bool // tables is released, so no disk can be opened
 
+	closing atomic.Bool              // commands are refused
 	blocked atomic.Pointer[[]uint32] // disks that the host keeps closed, for heartbeats
 
 	tables *pebble.FileCache // shared by the disks' indexes
@@ -82,7 +82,7 @@ func (ps *diskPaths) lock(ctx context.Context) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	if ps.closed {
+	if ps.closing.Load() {
 		ps.unlock()
 		return store.Errorf(store.KindUnavailable, "change disks", "the node is stopping; try again after it has started")
 	}

@@ -46,10 +46,8 @@ func (s *diskSet) open() error {
 	s.paths.tables = disk.NewTableCache()
 	s.data = data.NewServer(s.fabric, s.log)
 	s.data.Simulated = s.opts.Credentials == nil
-	s.onClose(func() error { return s.data.Close(!s.killed.Load()) })
 	s.holders = journal.NewServer(s.fabric, cmp.Or(s.opts.MetaFS, vfs.Default), filepath.Join(s.cfg.Dir, "journals"), s.log)
-	s.onClose(func() error { return s.holders.Close(!s.killed.Load()) })
-	s.onClose(s.closePaths)
+	s.onClose(s.close)
 	for _, p := range s.paths.all {
 		err := s.identify(p)
 		if p.empty && (s.cfg.FormatEmptyDisks || s.id.NewDir && within(s.cfg.Dir, p.Path)) {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/config"
+	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/mirror"
 	"github.com/cairn-storage/cairn/node/pki"
@@ -67,6 +68,10 @@ type loneNode struct {
 }
 
 func openAlone(t *testing.T, cfg *config.Config) (*loneNode, error) {
+	return openAloneOn(t, cfg, disk.OSVolume)
+}
+
+func openAloneOn(t *testing.T, cfg *config.Config, volume func(path string) disk.Volume) (*loneNode, error) {
 	id, err := LoadIdentity(cfg.Dir)
 	require.NoError(t, err)
 	creds, err := pki.NewCredentials([]byte(id.CACert), []byte(id.Cert), []byte(id.Key), time.Now)
@@ -75,7 +80,7 @@ func openAlone(t *testing.T, cfg *config.Config) (*loneNode, error) {
 	var first sync.Once
 	n, err := Open(cfg, Options{
 		Fabric: fabric.NewNetwork().Join(id.Node), Logger: slog.New(slog.DiscardHandler), Credentials: creds,
-		OnFatal: func(err error) { first.Do(func() { stopped <- err }) },
+		OnFatal: func(err error) { first.Do(func() { stopped <- err }) }, Volume: volume,
 	})
 	if err != nil {
 		return nil, err
