@@ -80,14 +80,15 @@ func (s *diskSet) serveAddDisk(ctx context.Context, _ fabric.Peer, r *pb.AddDisk
 
 // addDisk formats a path, remembers it, opens it and registers it, in this order. After a crash
 // before the second step the call can be repeated; after it, the next start does the rest.
-func (s *diskSet) addDisk(ctx context.Context, d config.Disk, remember bool) (placement.DiskID, error) {
+func (s *diskSet) addDisk(ctx context.Context, d config.Disk, remember bool) (_ placement.DiskID, err error) {
 	if !s.isRegistered() {
 		return 0, &store.Error{Op: "add disk", Kind: store.KindUnavailable, Resource: s.id.Name, Hint: "the node is still starting; see `cairn status`"}
 	}
-	if err := s.paths.lock(ctx); err != nil {
+	ctx, finish, err := s.paths.beginCommand(ctx)
+	if err != nil {
 		return 0, err
 	}
-	defer s.paths.unlock()
+	defer finish(&err)
 	p := &diskPath{Disk: d}
 	if err := s.prepareNewDisk(ctx, p); err != nil {
 		return 0, err

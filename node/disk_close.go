@@ -1,18 +1,46 @@
 package node
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/cairn-storage/cairn/store"
 )
 
-// commandGrace is how long a stopping node waits for a disk command. Tests shorten it.
-var commandGrace = 10 * time.Second
+// commandGrace is how long a stopping node waits for a disk command. It outlasts a read that the
+// command gives up by itself. Tests shorten it.
+var commandGrace = readTimeout + 5*time.Second
 
-// close refuses further disk commands and closes the disks after the running one, which may yet
+var errStopping = store.Errorf(store.KindUnavailable, "change disks", "the node is stopping; check `cairn status` after it has started")
+
+// beginCommand takes the turn for a disk command, which is canceled when the node stops.
+// Defer finish with the command's error.
+func (ps *diskPaths) beginCommand(ctx context.Context) (_ context.Context, finish func(*error), _ error) {
+	if err := ps.lock(ctx); err != nil {
+		return nil, nil, err
+	}
+	if ps.life.Err() != nil {
+		ps.unlock()
+		return nil, nil, errStopping
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	unlink := context.AfterFunc(ps.life, cancel)
+	return ctx, func(err *error) {
+		if *err != nil && ps.life.Err() != nil {
+			*err = errStopping
+		}
+		unlink()
+		cancel()
+		ps.unlock()
+	}, nil
+}
+
+// close cancels the disk commands and closes the disks after the running one, which may yet
 // open a disk. If that command hangs, close returns and the disks are closed when it ends.
 func (s *diskSet) close() error {
-	s.paths.closing.Store(true)
+	s.paths.end()
 	idle := make(chan struct{})
 	closed := make(chan error, 1)
 	go func() {

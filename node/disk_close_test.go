@@ -1,7 +1,7 @@
 package node
 
 import (
-	"context"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -32,11 +32,11 @@ func TestNodeStopsDuringADiskCommand(t *testing.T) {
 				return disk.OSVolume(path)
 			})
 			require.NoError(t, err)
+			await(t, n.Registered())
 
-			ctx, giveUp := context.WithCancel(t.Context())
 			var commands sync.WaitGroup
-			commands.Go(func() { _, _ = n.disks.addDisk(ctx, added, true) }) // its registration may fail
-			<-begun
+			commands.Go(func() { _, _ = n.disks.addDisk(t.Context(), added, true) }) // its registration may fail
+			await(t, begun)
 			var lateErr error
 			commands.Go(func() { _, lateErr = n.disks.addDisk(t.Context(), late, true) })
 			if hangs {
@@ -44,25 +44,43 @@ func TestNodeStopsDuringADiskCommand(t *testing.T) {
 			}
 			killed := make(chan struct{})
 			go func() { n.kill(); close(killed) }()
-			require.Eventually(t, n.disks.paths.closing.Load, time.Minute, time.Millisecond)
+			await(t, n.disks.paths.life.Done())
 			if hangs {
 				await(t, killed)
+			} else {
+				require.Never(t, func() bool { return isClosed(killed) }, time.Second, 20*time.Millisecond)
 			}
-			giveUp()
 			close(resume)
 			commands.Wait()
 			await(t, killed)
 			require.Equal(t, store.KindUnavailable, store.KindOf(lateErr))
+			_, err = identifyAt(late.Path)
+			require.Equal(t, store.KindNotFound, store.KindOf(err), "the queued command formats nothing")
 
-			released := func() bool {
-				d, err := disk.OSVolume(added.Path).Open(disk.Options{Capacity: added.Bytes})
-				return err == nil && d.Close() == nil
-			}
-			if hangs {
-				require.Eventually(t, released, time.Minute, 20*time.Millisecond)
-			} else {
-				require.True(t, released())
+			for _, d := range append(slices.Clone(c.cfgs[0].Disks), added) {
+				require.Eventually(t, func() bool {
+					opened, err := disk.OSVolume(d.Path).Open(disk.Options{Capacity: d.Bytes})
+					return err == nil && opened.Close() == nil
+				}, time.Minute, 100*time.Millisecond, "the node has released %s", d.Path)
 			}
 		})
 	}
+}
+
+func TestStopCancelsADiskCommandWithoutAQuorum(t *testing.T) {
+	c := startOnDrives(t, 1, "a1", "b1", "c1")
+	n := c.nodes[0]
+	await(t, n.Registered())
+	c.stops[1]()
+	c.stops[2]()
+	added := config.Disk{Path: t.TempDir(), Bytes: 1 << 30, Class: "ssd"}
+	failed := make(chan error, 1)
+	go func() {
+		_, err := n.disks.addDisk(t.Context(), added, true)
+		failed <- err
+	}()
+	require.Eventually(t, func() bool { return len(n.Data().Disks()) == 2 }, time.Minute, 20*time.Millisecond)
+
+	c.stops[0]() // fails the test if Close fails
+	require.ErrorIs(t, <-failed, errStopping)
 }

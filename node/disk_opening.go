@@ -34,6 +34,7 @@ func (s *diskSet) openDisk(p *diskPath, ignoreMark bool) (*opening, error) {
 		select {
 		case <-p.opening.done:
 		case <-time.After(openTimeout):
+		case <-s.paths.life.Done():
 		}
 	}
 	o := p.opening

@@ -41,7 +41,9 @@ type diskPaths struct {
 	all          []*diskPath
 	unregistered bool // the last registration failed
 
-	closing atomic.Bool              // commands are refused
+	life context.Context // ends when the disks begin to close
+	end  context.CancelFunc
+
 	blocked atomic.Pointer[[]uint32] // disks that the host keeps closed, for heartbeats
 
 	tables *pebble.FileCache // shared by the disks' indexes
@@ -70,6 +72,7 @@ type diskPath struct {
 
 func newDiskPaths(configured []config.Disk) *diskPaths {
 	paths := &diskPaths{turn: make(chan struct{}, 1)}
+	paths.life, paths.end = context.WithCancel(context.Background())
 	for _, c := range configured {
 		paths.all = append(paths.all, &diskPath{Disk: c})
 	}
@@ -79,14 +82,10 @@ func newDiskPaths(configured []config.Disk) *diskPaths {
 func (ps *diskPaths) lock(ctx context.Context) error {
 	select {
 	case ps.turn <- struct{}{}:
+		return nil
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	if ps.closing.Load() {
-		ps.unlock()
-		return store.Errorf(store.KindUnavailable, "change disks", "the node is stopping; try again after it has started")
-	}
-	return nil
 }
 
 func (ps *diskPaths) unlock() { <-ps.turn }

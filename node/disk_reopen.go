@@ -81,11 +81,12 @@ func (s *diskSet) realignDisk(ctx context.Context, d *disk.Disk) error {
 }
 
 // reopenPath opens and registers the disk at a path, unless it is open and takes writes.
-func (s *diskSet) reopenPath(ctx context.Context, path string) (*disk.Disk, error) {
-	if err := s.paths.lock(ctx); err != nil {
+func (s *diskSet) reopenPath(ctx context.Context, path string) (_ *disk.Disk, err error) {
+	ctx, finish, err := s.paths.beginCommand(ctx)
+	if err != nil {
 		return nil, err
 	}
-	defer s.paths.unlock()
+	defer finish(&err)
 	if err := s.root.Sync(ctx); err != nil {
 		return nil, err
 	}

@@ -32,15 +32,16 @@ func (n *Node) ReplaceDisk(ctx context.Context, at placement.NodeID, path string
 	return rpc.DisksReplace.Call(ctx, n.fabric, at, &pb.ReplaceDiskRequest{Path: path})
 }
 
-func (s *diskSet) serveReplaceDisk(ctx context.Context, _ fabric.Peer, r *pb.ReplaceDiskRequest) (*pb.ReplaceDiskReply, error) {
+func (s *diskSet) serveReplaceDisk(ctx context.Context, _ fabric.Peer, r *pb.ReplaceDiskRequest) (_ *pb.ReplaceDiskReply, err error) {
 	const op = "replace disk"
 	if !s.isRegistered() {
 		return nil, &store.Error{Op: op, Kind: store.KindUnavailable, Resource: s.id.Name, Hint: "the node is still starting; see `cairn status`"}
 	}
-	if err := s.paths.lock(ctx); err != nil {
+	ctx, finish, err := s.paths.beginCommand(ctx)
+	if err != nil {
 		return nil, err
 	}
-	defer s.paths.unlock()
+	defer finish(&err)
 	i := slices.IndexFunc(s.paths.all, func(p *diskPath) bool { return filepath.Clean(p.Path) == filepath.Clean(r.Path) })
 	if i < 0 {
 		return nil, &store.Error{

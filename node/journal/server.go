@@ -89,11 +89,14 @@ func (s *Server) Add(d *disk.Disk) error {
 	if err := h.Damage(); err != nil {
 		s.log.Warn("a journal is damaged; volumes continue on their other journal replicas", "disk", d.Identity().Disk, "err", err)
 	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err := s.life.Err(); err != nil { // the server was closed while the journal opened
+		return errors.Join(err, h.Abandon())
+	}
 	ctx, cancel := context.WithCancel(s.life)
 	stopped := make(chan struct{})
-	s.mu.Lock()
 	s.members = append(s.members, &member{h, d, func() { cancel(); <-stopped }})
-	s.mu.Unlock()
 	s.done.Go(func() {
 		defer close(stopped)
 		s.maintain(ctx, h)
@@ -144,7 +147,9 @@ func (s *Server) Tell(beats []*pb.DiskBeat) {
 
 // Close closes all holders; with flush false, as a killed process leaves them.
 func (s *Server) Close(flush bool) error {
+	s.mu.Lock()
 	s.cancel()
+	s.mu.Unlock()
 	s.done.Wait()
 	s.mu.RLock()
 	defer s.mu.RUnlock()
