@@ -58,7 +58,7 @@ func (m *member) checkDiskFree(ctx context.Context, d *pb.DiskRow) error {
 	switch name := m.root.View().Node(owner).GetName(); {
 	case slices.Contains(answer.GetDisks(), d.Id):
 		return fmt.Errorf("disk %d is in use by node %s, which is up", d.Id, name)
-	case answer == nil && (maybeUp || m.root.Live().Age(time.Now()) > livenessValid):
+	case answer == nil && (maybeUp || ctx.Err() != nil || m.root.Live().Age(time.Now()) > livenessValid):
 		return fmt.Errorf("disk %d belongs to node %s, which is not known to be down", d.Id, name)
 	}
 	return nil
