@@ -84,11 +84,12 @@ func (s *diskSet) addDisk(ctx context.Context, d config.Disk, remember bool) (_ 
 	if !s.isRegistered() {
 		return 0, &store.Error{Op: "add disk", Kind: store.KindUnavailable, Resource: s.id.Name, Hint: "the node is still starting; see `cairn status`"}
 	}
-	ctx, finish, err := s.paths.beginCommand(ctx)
-	if err != nil {
+	ctx, finish := s.paths.beginCommand(ctx)
+	defer finish(&err)
+	if err := s.paths.lockCommand(ctx); err != nil {
 		return 0, err
 	}
-	defer finish(&err)
+	defer s.paths.unlock()
 	p := &diskPath{Disk: d}
 	if err := s.prepareNewDisk(ctx, p); err != nil {
 		return 0, err

@@ -15,16 +15,9 @@ var commandGrace = readTimeout + 5*time.Second
 
 var errStopping = store.Errorf(store.KindUnavailable, "change disks", "the node is stopping; check `cairn status` after it has started")
 
-// beginCommand takes the turn for a disk command, which is canceled when the node stops.
+// beginCommand returns the context of a disk command, which is canceled when the node stops.
 // Defer finish with the command's error.
-func (ps *diskPaths) beginCommand(ctx context.Context) (_ context.Context, finish func(*error), _ error) {
-	if err := ps.lock(ctx); err != nil {
-		return nil, nil, err
-	}
-	if ps.life.Err() != nil {
-		ps.unlock()
-		return nil, nil, errStopping
-	}
+func (ps *diskPaths) beginCommand(ctx context.Context) (_ context.Context, finish func(*error)) {
 	ctx, cancel := context.WithCancel(ctx)
 	unlink := context.AfterFunc(ps.life, cancel)
 	return ctx, func(err *error) {
@@ -33,8 +26,19 @@ func (ps *diskPaths) beginCommand(ctx context.Context) (_ context.Context, finis
 		}
 		unlink()
 		cancel()
+	}
+}
+
+// lockCommand takes the turn for a disk command, unless the node is stopping.
+func (ps *diskPaths) lockCommand(ctx context.Context) error {
+	if err := ps.lock(ctx); err != nil {
+		return err
+	}
+	if ps.life.Err() != nil {
 		ps.unlock()
-	}, nil
+		return errStopping
+	}
+	return nil
 }
 
 // close cancels the disk commands and closes the disks after the running one, which may yet

@@ -1,8 +1,10 @@
 package node
 
 import (
+	"context"
 	"slices"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -10,6 +12,8 @@ import (
 
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/data/disk"
+	"github.com/cairn-storage/cairn/node/fabric"
+	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -56,6 +60,7 @@ func TestNodeStopsDuringADiskCommand(t *testing.T) {
 			require.Equal(t, store.KindUnavailable, store.KindOf(lateErr))
 			_, err = identifyAt(late.Path)
 			require.Equal(t, store.KindNotFound, store.KindOf(err), "the queued command formats nothing")
+			require.ErrorIs(t, n.disks.paths.lockCommand(t.Context()), errStopping, "a command that arrives after the stop")
 
 			for _, d := range append(slices.Clone(c.cfgs[0].Disks), added) {
 				require.Eventually(t, func() bool {
@@ -83,4 +88,59 @@ func TestStopCancelsADiskCommandWithoutAQuorum(t *testing.T) {
 
 	c.stops[0]() // fails the test if Close fails
 	require.ErrorIs(t, <-failed, errStopping)
+}
+
+func TestStopCancelsTheVerificationOfAReopenedDisk(t *testing.T) {
+	c := startOnDrives(t, 1, "a1")
+	n, path := c.nodes[0], c.cfgs[0].Disks[0].Path
+	await(t, n.Registered())
+	require.Error(t, n.Data().Disks()[0].Fail(syscall.EIO))
+
+	// The stop begins after the disk is open and registered.
+	type commandKey struct{}
+	register := n.disks.register
+	require.NoError(t, n.disks.paths.lock(t.Context()))
+	n.disks.register = func(ctx context.Context) (*pb.RegisterReply, error) {
+		reply, err := register(ctx)
+		if ctx.Value(commandKey{}) != nil {
+			n.disks.paths.end()
+			select {
+			case <-ctx.Done():
+			case <-time.After(10 * time.Second):
+			}
+		}
+		return reply, err
+	}
+	n.disks.paths.unlock()
+
+	command := context.WithValue(t.Context(), commandKey{}, true)
+	_, err := n.disks.serveReopenDisk(command, fabric.Peer{}, &pb.ReplaceDiskRequest{Path: path})
+	require.ErrorIs(t, err, errStopping)
+	marked, err := disk.IsMarked(path)
+	require.NoError(t, err)
+	require.True(t, marked, "the disk is not verified")
+}
+
+func TestStoppingNodeOpensNoFurtherDisk(t *testing.T) {
+	c := startOnDrives(t, 3, "a1")
+	n := c.nodes[0]
+	await(t, n.Registered())
+	s := n.disks
+	require.NoError(t, s.paths.lock(t.Context()))
+	defer s.paths.unlock()
+	for _, p := range s.paths.all {
+		s.detach(p)
+	}
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	opened := 0
+	admit := s.admit
+	s.admit = func(path string, uuid [16]byte) error {
+		opened++
+		stop()
+		return admit(path, uuid)
+	}
+
+	require.ErrorIs(t, s.checkPaths(ctx), context.Canceled)
+	require.Equal(t, 1, opened)
 }

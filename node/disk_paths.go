@@ -192,6 +192,9 @@ func (s *diskSet) settle(ctx context.Context) error {
 		}
 	}
 	s.attachFound(ctx)
+	if err := ctx.Err(); err != nil {
+		return err
+	}
 	s.formatNew()
 	s.paths.remember()
 	return s.registerDisks(ctx)
@@ -242,9 +245,13 @@ func (s *diskSet) unplacedDisks() (rows []*pb.DiskRow) {
 }
 
 // attachFound opens the disks that have appeared at paths, and reports whether there were any.
+// Each disk may hang, so it leaves the remaining paths alone once ctx has ended.
 func (s *diskSet) attachFound(ctx context.Context) (attached bool) {
 	var found []*diskPath
 	for _, p := range s.paths.all {
+		if ctx.Err() != nil {
+			return false
+		}
 		if p.open != nil {
 			continue
 		}
@@ -259,6 +266,9 @@ func (s *diskSet) attachFound(ctx context.Context) (attached bool) {
 		}
 	}
 	for _, p := range found {
+		if ctx.Err() != nil {
+			break
+		}
 		if other := s.paths.openAt(p.found.UUID[:]); other != nil {
 			s.leaveOut(p, fmt.Errorf("it holds the same disk as %s, or a copy of it", other.Path))
 		} else if err := s.checkFound(ctx, p); err != nil {
@@ -349,6 +359,9 @@ func (s *diskSet) checkPaths(ctx context.Context) error {
 	}
 	before := s.paths.rows()
 	changed = s.attachFound(ctx) || changed
+	if err := ctx.Err(); err != nil {
+		return err
+	}
 	s.paths.remember()
 	s.noteBlocked()
 	s.openWaitingJournals(ctx)

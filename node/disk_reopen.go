@@ -38,10 +38,12 @@ func (n *Node) ReopenDisk(ctx context.Context, at placement.NodeID, path string)
 	return placement.DiskID(reply.GetDisk()), err
 }
 
-func (s *diskSet) serveReopenDisk(ctx context.Context, _ fabric.Peer, r *pb.ReplaceDiskRequest) (*pb.ReplaceDiskReply, error) {
+func (s *diskSet) serveReopenDisk(ctx context.Context, _ fabric.Peer, r *pb.ReplaceDiskRequest) (_ *pb.ReplaceDiskReply, err error) {
 	if !s.isRegistered() {
 		return nil, &store.Error{Op: reopenOp, Kind: store.KindUnavailable, Resource: s.id.Name, Hint: "the node is still starting; see `cairn status`"}
 	}
+	ctx, finish := s.paths.beginCommand(ctx)
+	defer finish(&err)
 	d, err := s.reopenPath(ctx, filepath.Clean(r.Path))
 	if err != nil {
 		return nil, err
@@ -81,12 +83,11 @@ func (s *diskSet) realignDisk(ctx context.Context, d *disk.Disk) error {
 }
 
 // reopenPath opens and registers the disk at a path, unless it is open and takes writes.
-func (s *diskSet) reopenPath(ctx context.Context, path string) (_ *disk.Disk, err error) {
-	ctx, finish, err := s.paths.beginCommand(ctx)
-	if err != nil {
+func (s *diskSet) reopenPath(ctx context.Context, path string) (*disk.Disk, error) {
+	if err := s.paths.lockCommand(ctx); err != nil {
 		return nil, err
 	}
-	defer finish(&err)
+	defer s.paths.unlock()
 	if err := s.root.Sync(ctx); err != nil {
 		return nil, err
 	}

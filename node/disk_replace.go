@@ -37,11 +37,12 @@ func (s *diskSet) serveReplaceDisk(ctx context.Context, _ fabric.Peer, r *pb.Rep
 	if !s.isRegistered() {
 		return nil, &store.Error{Op: op, Kind: store.KindUnavailable, Resource: s.id.Name, Hint: "the node is still starting; see `cairn status`"}
 	}
-	ctx, finish, err := s.paths.beginCommand(ctx)
-	if err != nil {
+	ctx, finish := s.paths.beginCommand(ctx)
+	defer finish(&err)
+	if err := s.paths.lockCommand(ctx); err != nil {
 		return nil, err
 	}
-	defer finish(&err)
+	defer s.paths.unlock()
 	i := slices.IndexFunc(s.paths.all, func(p *diskPath) bool { return filepath.Clean(p.Path) == filepath.Clean(r.Path) })
 	if i < 0 {
 		return nil, &store.Error{
