@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/store/memstore"
 )
 
 // peek returns the first byte of each record that is found without changing the rows.
@@ -29,6 +30,13 @@ func TestAnyOneHolderHasWhatIsCertain(t *testing.T) {
 		run(t, func(e *env) {
 			l, _ := e.open()
 			e.write(l, 1, 100)
+			slow := l.Holders()[survivor] // the other two make the record durable
+			e.journals.SetFaults(func(id uint32, call string) (f memstore.JournalFault) {
+				if id == slow && call == "sync" {
+					f.Delay = slowAfter / 10
+				}
+				return f
+			})
 			require.NoError(t, l.Certain(ctx, e.append(l, 2, 100)))
 			for i, id := range l.Holders() {
 				if e.journals.PowerOff(id); i == survivor {
