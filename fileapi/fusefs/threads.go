@@ -6,6 +6,7 @@ import (
 	"os"
 	"path"
 	"runtime"
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -75,11 +76,19 @@ func hasRun(thread uint32, used time.Duration, began time.Time) bool {
 	return thread == uint32(unix.Gettid()) || cpuTime(thread) >= used+enoughCPU || time.Since(began) >= limit
 }
 
+// pageWaits are parts of the names of the kernel functions that sleep on a page. The kernel reports the
+// innermost function that its compiler did not inline, so the callers are listed too.
+var pageWaits = []string{
+	"folio_wait", "__folio_lock", "filemap_get_folio", "filemap_get_pages", "filemap_update_page",
+	"wait_on_page", "__lock_page", "pagecache_get_page", "find_lock_entry", // before folios
+	"truncate_inode_pages", "invalidate_inode_pages2",
+}
+
 // waitsForPage reports whether a blocked thread sleeps on the lock of a page. The kernel does not tell that
 // of a thread that is still on a run queue, or of another user's.
 func waitsForPage(thread uint32) (page, known bool) {
 	function, _ := os.ReadFile(fmt.Sprintf("/proc/%d/wchan", thread))
-	page = bytes.Contains(function, []byte("folio_wait")) || bytes.Contains(function, []byte("wait_on_page"))
+	page = slices.ContainsFunc(pageWaits, func(part string) bool { return bytes.Contains(function, []byte(part)) })
 	return page, len(function) > len("0")
 }
 

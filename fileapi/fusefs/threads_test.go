@@ -2,9 +2,14 @@ package fusefs
 
 import (
 	"bytes"
+	"os"
+	"path/filepath"
 	"strconv"
+	"sync"
 	"testing"
+	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 )
@@ -28,4 +33,40 @@ func TestCallThatCannotBeObservedIsNotAwaitedForEver(t *testing.T) {
 	k.awaitEffect()
 	require.True(t, k.effective())
 	k.run(func() { require.EqualValues(t, stateRunnable, threadState(k.listed.Load())) })
+}
+
+// The name under which a thread sleeps depends on how the kernel was compiled.
+func TestWaitsForAPageAreRecognized(t *testing.T) {
+	if _, err := os.Stat("/proc/self/wchan"); err != nil {
+		t.Skip("the kernel does not report where threads sleep")
+	}
+	fs := newEngines(t, 2)
+	require.NoError(t, os.WriteFile(filepath.Join(mounted(t, fs[1]), "f"), []byte("x"), 0o600))
+	reading, resume := make(chan struct{}), make(chan struct{})
+	s := served(t, beforeRead{fs[0], sync.OnceFunc(func() { close(reading); <-resume })})
+	f := openFile(t, filepath.Join(s.dir, "f"), os.O_RDONLY)
+	var stat unix.Stat_t
+	require.NoError(t, unix.Fstat(int(f.Fd()), &stat))
+	read := func() {
+		_, err := f.ReadAt(make([]byte, 1), 0)
+		assert.NoError(t, err)
+	}
+	var calls sync.WaitGroup
+	defer calls.Wait()
+	defer close(resume)
+	calls.Go(read)
+	<-reading // the page is locked
+
+	for name, call := range map[string]func(){
+		"read":   read,
+		"drop":   func() { s.kernel.dropPages(stat.Ino, 0) },
+		"extend": func() { s.kernel.extend(stat.Ino, 1) },
+	} {
+		k := newKernelCall()
+		calls.Go(func() { k.run(call) })
+		assert.Eventually(t, func() bool {
+			page, _ := waitsForPage(k.listed.Load())
+			return page
+		}, 10*time.Second, time.Millisecond, name)
+	}
 }
