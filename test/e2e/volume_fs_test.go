@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -76,14 +77,24 @@ func testPostgres(t *testing.T, c *testproc.Cluster) {
 		pg("pg_ctl", "start", "--wait", "--pgdata", data, "--log", filepath.Join(data, "log"),
 			"--options", "-c listen_addresses= -c unix_socket_directories="+data)
 	}
+	// pg_ctl returns when the pid file is gone, while the server may still have files open.
+	stop := func(mode string) {
+		pid, err := strconv.Atoi(program(t, "head", "-n", "1", filepath.Join(data, "postmaster.pid")))
+		require.NoError(t, err)
+		pg("pg_ctl", "stop", "--mode="+mode, "--pgdata", data)
+		require.Eventually(t, func() bool {
+			status, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "status"))
+			return err != nil || bytes.Contains(status, []byte("State:\tZ"))
+		}, time.Minute, 10*time.Millisecond, "the server exits")
+	}
 	start()
 	pg("pgbench", "--initialize", "--quiet", "--scale=2")
 	pg("pgbench", "--client=4", "--time=3", "--no-vacuum")
-	pg("pg_ctl", "stop", "--mode=immediate", "--pgdata", data)
+	stop("immediate")
 	start()
 	sums := pg("psql", "--no-align", "--tuples-only", "--command",
 		"SELECT (SELECT sum(abalance) FROM pgbench_accounts) = (SELECT sum(delta) FROM pgbench_history)")
 	require.Equal(t, "t", sums, "each transaction is there whole or not at all")
-	pg("pg_ctl", "stop", "--mode=fast", "--pgdata", data)
+	stop("fast")
 	m.requireSound()
 }
