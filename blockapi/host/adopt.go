@@ -13,6 +13,7 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/blockapi/volume"
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/internal/rollcall"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -33,9 +34,7 @@ type trouble struct {
 
 func (h *Host) trouble() *trouble {
 	t := &trouble{leaving: h.cfg.Journals.Leaving()}
-	if peers, ok := h.peers.(interface{ Silent(process string) bool }); ok {
-		t.silent = slices.DeleteFunc(h.peers.Everyone(), func(name string) bool { return !peers.Silent(name) })
-	}
+	t.silent = slices.DeleteFunc(h.peers.Everyone(), func(name string) bool { return !rollcall.Silent(h.peers, name) })
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	t.abandoned = maps.Clone(h.mu.abandoned)

@@ -79,7 +79,7 @@ func (p *place) look(t *task) (*site, error) {
 		s := p.serveFrom(v.Owner, st)
 		s.reverted = v.Reverted
 		return s, nil
-	case err != nil && store.ReasonOf(err) != store.ReasonGone && !p.silence.long(v.Owner, err):
+	case err != nil && store.ReasonOf(err) != store.ReasonGone && !p.silentTooLong(v.Owner, err):
 		return nil, err
 	}
 	return p.takeOver(ctx, t, v, err != nil && store.ReasonOf(err) != store.ReasonGone)

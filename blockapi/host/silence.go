@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/blockapi/volume"
+	"github.com/cairn-storage/cairn/internal/rollcall"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -66,6 +67,15 @@ func (p *place) ask(owner string) (*state, error) {
 	return nil, &store.Error{Op: "ask owner", Kind: store.KindUnavailable, Reason: reasonStuck, Resource: owner}
 }
 
+// silentTooLong is [silence.long], but one unanswered call is enough if the owner's node has
+// sent no heartbeat for seconds. After a recent takeover, the doubled patience still applies.
+func (p *place) silentTooLong(owner string, err error) bool {
+	if p.silence.long(owner, err) {
+		return true
+	}
+	return store.ReasonOf(err) != reasonStuck && rollcall.Silent(p.host.peers, owner) && !p.silence.doubled()
+}
+
 // long notes that the owner does not answer, with the error that says so, and
 // reports whether that has been so for too long. Nobody knows what was between two
 // notes far apart.
@@ -91,6 +101,13 @@ func (s *silence) patienceLocked(now time.Time) time.Duration {
 		return patience
 	}
 	return s.patience
+}
+
+// doubled reports whether a recent takeover has raised the patience.
+func (s *silence) doubled() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.patienceLocked(time.Now()) > patience
 }
 
 // end notes that the owner answers.

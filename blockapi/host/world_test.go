@@ -35,6 +35,7 @@ type world struct {
 	unsteady   bool                  // connections break at times
 	dataless   atomic.Bool           // no blob can be read or written
 	readOnly   atomic.Bool           // the rows have only a read quorum
+	suspects   sync.Map              // processes whose node sends no heartbeats
 
 	mu  sync.Mutex
 	rng *rand.Rand
@@ -152,6 +153,11 @@ func (p *process) ended() bool { return p.Running(context.Background()) != nil }
 type haunted struct {
 	*memstore.Process
 	w *world
+}
+
+func (h *haunted) Silent(process string) bool {
+	_, ok := h.w.suspects.Load(process)
+	return ok
 }
 
 func (h *haunted) Call(ctx context.Context, to string, k store.Kind, head []byte, body ...[]byte) (*store.PeerMessage, error) {

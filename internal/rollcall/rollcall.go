@@ -14,8 +14,14 @@ const silentPatience = 200 * time.Millisecond
 // Context bounds a call to one of [store.Peers.Everyone]. It ends soon if peers knows that the
 // process is silent.
 func Context(ctx context.Context, peers store.Peers, process string) (context.Context, context.CancelFunc) {
-	if p, ok := peers.(interface{ Silent(process string) bool }); ok && p.Silent(process) {
+	if Silent(peers, process) {
 		return context.WithTimeout(ctx, silentPatience)
 	}
 	return context.WithCancel(ctx)
+}
+
+// Silent reports whether peers knows that the cluster has not heard from a process's node for seconds.
+func Silent(peers store.Peers, process string) bool {
+	p, ok := peers.(interface{ Silent(process string) bool })
+	return ok && p.Silent(process)
 }

@@ -248,6 +248,7 @@ func (l *Log) GiveUp(ctx context.Context) error {
 	if err == nil {
 		err = l.trim(ctx)
 	}
-	l.settle()
+	// Nobody can open the volume meanwhile. What a silent holder keeps is dropped when the family is tidied.
+	l.settle(maxSilence)
 	return err
 }

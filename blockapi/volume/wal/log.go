@@ -198,20 +198,20 @@ func lost(cfg *Config, cause error) error {
 // hangs: such a call keeps its records until it returns.
 func (l *Log) Stop() {
 	l.tasks.Wait()
-	l.settle()
+	l.settle(hungAfter)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.mu.queue.trim(maxLSN)
 }
 
 // settle waits for calls to holders, but not for one that hangs.
-func (l *Log) settle() {
+func (l *Log) settle(limit time.Duration) {
 	ended := make(chan struct{})
 	go func() {
 		l.calls.Wait()
 		close(ended)
 	}()
-	t := time.NewTimer(hungAfter)
+	t := time.NewTimer(limit)
 	defer t.Stop()
 	select {
 	case <-ended:
