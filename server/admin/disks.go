@@ -75,7 +75,7 @@ func cannotGiveUp(req client.ReplaceDiskRequest, path string) error {
 	e := &store.Error{Op: "give up disk", Kind: store.KindConflict, Resource: req.Path}
 	if path != "" {
 		e.Err = fmt.Errorf("it belongs at %s", path)
-		e.Hint = "mount an empty disk there, and give that path instead of the number"
+		e.Hint = "if it has failed, mount an empty disk there, and give that path instead of the number"
 		return e
 	}
 	e.Err = errors.New("only a disk that is missing and marked out can be given up")

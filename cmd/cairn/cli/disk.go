@@ -52,7 +52,7 @@ You can also add the disk to the configuration file and reload the node.`,
 		},
 	}
 	c.Flags().StringVar(&req.Class, "class", "ssd", "ssd, hdd or archive")
-	c.Flags().StringVar(&bytes, "bytes", "", "capacity to use, such as 500GiB (default the size of its filesystem)")
+	c.Flags().StringVar(&bytes, "bytes", "", "capacity to use, such as 500GiB; at least 1MiB (default the size of its filesystem)")
 	return c
 }
 
