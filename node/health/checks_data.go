@@ -34,7 +34,7 @@ func findRedundancy(v *view) (out []Condition) {
 			c := Condition{
 				Name: "redundancy-reduced", Severity: Warning, Affected: []string{p.Code},
 				What: fmt.Sprintf("%s now: %s; when healthy: %s", p.Code, p.Margin, p.Guarantee),
-				Next: "bring back the nodes and disks that are down; after " + downOut + " their shards are rebuilt elsewhere automatically",
+				Next: "bring back the nodes and disks that are down; after " + downOut + " their shards are rebuilt automatically if a quorum and enough other nodes are left",
 			}
 			if v.outlook.allServe() {
 				c.Next = "wait while the shards are rebuilt or moved; `cairn status` shows the progress and what it waits for"

@@ -26,7 +26,7 @@ func findNodes(v *view) (out []Condition) {
 		}
 		c := Condition{
 			Severity: Warning, Since: n.Since, Affected: []string{n.Name},
-			Next: fmt.Sprintf("check the host of %s with `systemctl status cairn`; if the node is permanently lost, its shards are rebuilt elsewhere automatically, and `cairn node remove` forgets it", n.Name),
+			Next: fmt.Sprintf("check the host of %s with `systemctl status cairn`; if the node is permanently lost, `cairn node remove` forgets it, and its shards are rebuilt once there are enough other nodes", n.Name),
 		}
 		switch n.State {
 		case root.Down.String():
@@ -42,7 +42,7 @@ func findNodes(v *view) (out []Condition) {
 			}
 			c.Name, c.Severity = "node-unreachable", Info
 			c.What = fmt.Sprintf("node %s is up but unreachable from %s: %s", n.Name, v.From, n.Error)
-			c.Next = "check the network between the two nodes"
+			c.Next = fmt.Sprintf("a node that has stopped is reported as down within 10 s; otherwise check the network from %s", v.From)
 		}
 		out = append(out, c)
 	}

@@ -1,6 +1,7 @@
 package health
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -28,6 +29,23 @@ func TestHeadlineOfAnOutage(t *testing.T) {
 		s := Compute(f)
 		assert.Equal(t, want, s.Headline)
 		assert.Len(t, slices.DeleteFunc(s.Problems, func(p Problem) bool { return p.Later }), min(len(down), 1), want)
+	}
+}
+
+func TestZoneIsNamedBeforeItIsDeclaredDown(t *testing.T) {
+	for want, silent := range map[string][]placement.NodeID{
+		"Node c2 does not respond. ":          {6},
+		"Nodes b2, c2 do not respond. ":       {4, 6},
+		"Zone c does not respond. ":           {5, 6},
+		"Zone c and node b2 do not respond. ": {4, 5, 6},
+	} {
+		f := sixNodes(t)
+		for _, id := range silent {
+			f.Reports[id] = &Report{Err: errors.New("refused")}
+		}
+		s := Compute(f)
+		assert.Contains(t, s.Headline, want)
+		assert.Contains(t, s.Problems[0].Next, "reported as down within 10 s")
 	}
 }
 

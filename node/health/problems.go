@@ -168,16 +168,22 @@ func (v *view) outage() []Condition {
 			zones = append(zones, z.Name)
 			parts = append(parts, whole)
 		}
+		var silent []string
 		for _, n := range z.Nodes {
 			c, absent := ofNode[n.Name]
 			if absent || zoneDown {
 				affected = append(affected, n.Name)
 			}
 			if absent && !zoneDown {
-				nodes = append(nodes, n.Name)
+				silent = append(silent, n.Name)
 				parts = append(parts, c)
 				declaredDown = declaredDown && c.is("node-down")
 			}
+		}
+		if len(silent) > 1 && len(silent) == len(z.Nodes) && len(v.Zones) > 1 { // it is not declared down yet
+			zones = append(zones, z.Name)
+		} else {
+			nodes = append(nodes, silent...)
 		}
 	}
 	if len(parts) == 0 {
@@ -187,9 +193,9 @@ func (v *view) outage() []Condition {
 	c.Affected = affected
 	c.What = strings.Join(slices.Concat(labelled("zone", zones), labelled("node", nodes)), " and ")
 	if declaredDown {
-		c.What += byCount(len(parts), " is down", " are down")
+		c.What += byCount(len(zones)+len(nodes), " is down", " are down")
 	} else {
-		c.What += byCount(len(parts), " does not respond", " do not respond")
+		c.What += byCount(len(zones)+len(nodes), " does not respond", " do not respond")
 	}
 	if len(parts) > 1 && c.is("zone-down", "node-down", "node-unknown") {
 		c.Next = "check the power and network of their hosts, and `systemctl status cairn` on each"

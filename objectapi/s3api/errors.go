@@ -99,6 +99,8 @@ func toS3(err error) *s3err.Error {
 		if errors.As(err, &se) && se.Hint != "" {
 			e.Message = se.Hint
 		}
+	case kind == store.KindUnavailable:
+		e.Message = "The cluster cannot serve the request now. Try again; if it keeps failing, `cairn status` shows which nodes or disks are down."
 	case kind == store.KindNoSpace:
 		e.Message = "The cluster is out of space. Delete data or add disks."
 		e.HTTPStatus = http.StatusInsufficientStorage // SDKs retry a 503 before they report it

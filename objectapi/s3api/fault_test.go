@@ -401,6 +401,7 @@ func TestErrorTable(t *testing.T) {
 		require.Error(t, e.Cause)
 	}
 	require.Equal(t, clientGone, toS3(context.Canceled).Code)
+	require.Contains(t, toS3(&store.Error{Kind: store.KindUnavailable}).Message, "cairn status", "an outage is not the client's fault")
 }
 
 func TestObservation(t *testing.T) {
