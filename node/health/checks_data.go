@@ -75,7 +75,7 @@ func (o *Outlook) allServe() bool {
 }
 
 // downOut is the usual time until silent disks are given up, in words.
-const downOut = "10 minutes (down_out)"
+const downOut = "down_out (10 minutes by default)"
 
 func okPromise(v *view) string { return "the standard class survives the loss of a zone" }
 

@@ -70,7 +70,7 @@ func findDisks(v *view) (out []Condition) {
 			c.Next = failedDiskAdvice(n.Name, d.Path)
 		case d.State == placement.DiskOut.String():
 			c.Name, c.Since = "disk-out", d.Since
-			c.What = fmt.Sprintf("%s is marked out: %s; its shards are being rebuilt elsewhere", diskName(n, d), d.Reason)
+			c.What = fmt.Sprintf("%s is marked out: %s; its shards are rebuilt as far as other disks can take them", diskName(n, d), d.Reason)
 			c.Next = "bring the node back, or let the repair finish; see `cairn status`"
 			if d.Health == hungWord {
 				c.Next = "it is taken in again when it completes writes; keep it until the repair has finished"

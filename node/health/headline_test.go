@@ -49,6 +49,23 @@ func TestZoneIsNamedBeforeItIsDeclaredDown(t *testing.T) {
 	}
 }
 
+func TestRepairThatAnOutageHoldsUpIsItsConsequence(t *testing.T) {
+	f := sixNodes(t)
+	takeDown(f, 5, 6)
+	pg := groupFor(f, store.ClassStandard, store.MaxBlob)
+	f.Disks[5].Admin = uint32(placement.DiskOut)
+	waits := store.Errorf(store.KindUnavailable, "fill slot", "call node 6: connection refused").Error()
+	f.Reports[1].Fills = []*pb.FillReport{{Pg: uint32(pg.ID), Disk: 1, Waits: waits}}
+	f.Reports[1].Pace = &pb.PaceReport{Slots: 1}
+	s := Compute(f)
+	require.Len(t, s.Problems, 1)
+	require.True(t, slices.ContainsFunc(s.Problems[0].Consequences, func(c Condition) bool { return c.Name == "repairing" }))
+	require.Nil(t, s.Repairs.Pace.Remaining)
+
+	f.Reports[1].Fills[0].Waits = ""
+	require.NotNil(t, Compute(f).Repairs.Pace.Remaining)
+}
+
 func TestSeparateCausesAreSeparateProblems(t *testing.T) {
 	f := sixNodes(t)
 	takeDown(f, 6)

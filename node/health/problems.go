@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Problem is a cause, with the conditions that follow from it. It has the severity of the worst of them.
@@ -141,7 +143,7 @@ func (v *view) causeOf(c Condition, all []Condition, byName map[string][]int) in
 		return first(func(node string) bool { return slices.Contains(voters, node) }, slices.Concat(outages, voterFaults)...)
 	case c.is("redundancy-reduced"):
 		return first(nil, slices.Concat(dataFaults, []string{"bad-shards", "debts"})...)
-	case c.is(dataEffects...):
+	case c.is(dataEffects...), c.is("repairing") && strings.Contains(c.What, ": "+store.KindUnavailable.String()):
 		return first(nil, dataFaults...)
 	}
 	return -1
