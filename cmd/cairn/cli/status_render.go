@@ -94,6 +94,9 @@ func renderNode(w *tabwriter.Writer, s *client.Status, zone string, n client.Nod
 	}
 	for _, d := range n.Disks {
 		health := d.Health
+		if !n.Reachable && health == "healthy" { // only as of its last heartbeat
+			health = "unknown"
+		}
 		if d.State != "in" {
 			health = d.State
 		}
@@ -101,7 +104,7 @@ func renderNode(w *tabwriter.Writer, s *client.Status, zone string, n client.Nod
 			health += ", archive"
 		}
 		used, shards := "?", "?"
-		if d.Health != "unknown" && d.Used+d.Free > 0 {
+		if n.Reachable && d.Health != "unknown" && d.Used+d.Free > 0 {
 			used = diskUse(d)
 		}
 		if n.Reachable && (d.Health != "unknown" || d.Shards > 0) {

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -69,6 +70,13 @@ func TestStatusTranscripts(t *testing.T) {
 			return ""
 		})
 	})
+}
+
+func TestNodeThatHasJustStoppedShowsNoFigures(t *testing.T) {
+	f := newStory(t)
+	f.Reports[2] = &health.Report{Err: errors.New("refused")}
+	text := renderStatus(overWire[*client.Status](t, health.Compute(f.Facts)), false)
+	require.Regexp(t, `up, not responding .* unknown +\? `, text)
 }
 
 // overWire returns a server-side value as the client decodes it.
