@@ -71,6 +71,7 @@ func (n *Node) openClients(writer uint32) {
 		state := n.root.Live().Presumed(id)
 		return state == root.Suspect || state == root.Down
 	}
+	n.peers.Informed = func() bool { return n.root.Live().Age(time.Now()) < 2*root.BeatInterval }
 	repackers := map[store.Kind]store.Repacker{}
 	for _, m := range n.opts.Machines {
 		if r, ok := m.(store.Repacker); ok {

@@ -28,10 +28,11 @@
 // or itself: it opens the volume. Another process: it asks that one, which says that it
 // serves the volume, that it is opening or closing it, or that it has it not. In the last
 // case, and if the process is certainly gone, or silent for two seconds, it opens the
-// volume by force. If the cluster has missed its node's heartbeats, one unanswered call is
-// enough. Silence counts for the process, not for requests: these may be held up by the
-// volume's performance, so they are never timed, but while any waits, its owner is asked for
-// a sign of life.
+// volume by force. For a node that the cluster considers suspect or down, the wait can be
+// shorter ([place.silentTooLong]).
+//
+// Silence counts for the process, not for requests: these may be held up by the volume's
+// performance, so they are never timed, but while any waits, its owner is asked for a sign of life.
 //
 // An owner may answer, and not reach the rows or the journal. It says that it is stuck when
 // it has carried nothing out for ten seconds. Then the volume is taken from it if whoever

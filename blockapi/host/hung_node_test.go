@@ -40,6 +40,15 @@ func TestOwnerWithoutHeartbeatsIsAskedOnlyOnce(t *testing.T) {
 	})
 }
 
+func TestOldSuspicionShortensNoWait(t *testing.T) {
+	withListedVolume(t, func(t *testing.T, w *world, id catalog.VolumeID, p [2]*process) {
+		p[0].Hang()
+		w.suspects.Store(p[0].Self(), true)
+		w.uninformed.Store(true)
+		require.Greater(t, timeToRead(t, p[1], id), patience)
+	})
+}
+
 func TestSuspectedOwnerThatAnswersKeepsItsVolume(t *testing.T) {
 	withListedVolume(t, func(t *testing.T, w *world, id catalog.VolumeID, p [2]*process) {
 		before := rowOf(t, w, id)

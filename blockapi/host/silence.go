@@ -67,13 +67,13 @@ func (p *place) ask(owner string) (*state, error) {
 	return nil, &store.Error{Op: "ask owner", Kind: store.KindUnavailable, Reason: reasonStuck, Resource: owner}
 }
 
-// silentTooLong is [silence.long], but one unanswered call is enough if the owner's node has
-// sent no heartbeat for seconds. After a recent takeover, the doubled patience still applies.
+// silentTooLong is [silence.long], but one unanswered call is enough if the cluster considers the
+// owner's node suspect or down. After a recent takeover, the doubled patience still applies.
 func (p *place) silentTooLong(owner string, err error) bool {
 	if p.silence.long(owner, err) {
 		return true
 	}
-	return store.ReasonOf(err) != reasonStuck && rollcall.Silent(p.host.peers, owner) && !p.silence.doubled()
+	return store.ReasonOf(err) != reasonStuck && rollcall.SilentNow(p.host.peers, owner) && !p.silence.doubled()
 }
 
 // long notes that the owner does not answer, with the error that says so, and

@@ -36,6 +36,7 @@ type world struct {
 	dataless   atomic.Bool           // no blob can be read or written
 	readOnly   atomic.Bool           // the rows have only a read quorum
 	suspects   sync.Map              // processes whose node sends no heartbeats
+	uninformed atomic.Bool           // suspects is out of date
 
 	mu  sync.Mutex
 	rng *rand.Rand
@@ -159,6 +160,8 @@ func (h *haunted) Silent(process string) bool {
 	_, ok := h.w.suspects.Load(process)
 	return ok
 }
+
+func (h *haunted) Current() bool { return !h.w.uninformed.Load() }
 
 func (h *haunted) Call(ctx context.Context, to string, k store.Kind, head []byte, body ...[]byte) (*store.PeerMessage, error) {
 	ctx, cancel := context.WithCancel(ctx)

@@ -25,3 +25,9 @@ func Silent(peers store.Peers, process string) bool {
 	p, ok := peers.(interface{ Silent(process string) bool })
 	return ok && p.Silent(process)
 }
+
+// SilentNow is [Silent], but false if that knowledge is itself seconds old.
+func SilentNow(peers store.Peers, process string) bool {
+	p, ok := peers.(interface{ Current() bool })
+	return ok && p.Current() && Silent(peers, process)
+}

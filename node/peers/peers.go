@@ -28,6 +28,8 @@ import (
 type Peers struct {
 	// Suspected reports whether the cluster considers a node suspect or down. It may be nil.
 	Suspected func(placement.NodeID) bool
+	// Informed reports whether the answers of Suspected are up to date. It may be nil.
+	Informed func() bool
 
 	fabric fabric.Fabric
 	writer uint32
@@ -90,6 +92,9 @@ func (p *Peers) Silent(process string) bool {
 	node, _, err := parseName(process)
 	return err == nil && p.Suspected != nil && p.Suspected(node)
 }
+
+// Current reports whether the answers of [Peers.Silent] are up to date.
+func (p *Peers) Current() bool { return p.Informed != nil && p.Informed() }
 
 // Serve implements [store.Peers].
 func (p *Peers) Serve(k store.Kind, h store.PeerHandler) {
