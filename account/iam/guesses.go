@@ -12,6 +12,9 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
+// ReasonGuesses marks the refusal of a key that has had too many invalid signatures.
+const ReasonGuesses = "guesses"
+
 const (
 	// freeGuesses is how many wrong signatures an access key may have at a process before they are
 	// slowed. One is forgiven every second.
@@ -42,7 +45,7 @@ func (s *Service) Attempt(ctx context.Context, who *Identity, verify func() erro
 	g := &s.guessing
 	if len(who.Secret) < strongSecret {
 		if l, ok := g.keys.Load(who.AccessKey); ok && l.(*rate.Limiter).Tokens() < 1 {
-			return &store.Error{Op: "authenticate", Kind: store.KindUnavailable, Resource: who.AccessKey, Hint: "too many requests had invalid signatures; try again later, or use a key from `cairn iam key add`"}
+			return &store.Error{Op: "authenticate", Kind: store.KindUnavailable, Reason: ReasonGuesses, Resource: who.AccessKey, Hint: "too many requests had invalid signatures; try again later, or use a key from `cairn iam key add`"}
 		}
 	}
 	err := verify()

@@ -45,7 +45,7 @@ func TestZoneIsNamedBeforeItIsDeclaredDown(t *testing.T) {
 		}
 		s := Compute(f)
 		assert.Contains(t, s.Headline, want)
-		assert.Contains(t, s.Problems[0].Next, "reported as down within 10 s")
+		assert.Contains(t, s.Problems[0].Next, "has just stopped")
 	}
 }
 
@@ -61,6 +61,9 @@ func TestRepairThatAnOutageHoldsUpIsItsConsequence(t *testing.T) {
 	require.Len(t, s.Problems, 1)
 	require.True(t, slices.ContainsFunc(s.Problems[0].Consequences, func(c Condition) bool { return c.Name == "repairing" }))
 	require.Nil(t, s.Repairs.Pace.Remaining)
+
+	f.Reports[1].Fills[0].Waits = store.Errorf(store.KindUnavailable, "fill slot", "2 blobs have too few readable shards").Error()
+	require.Contains(t, Compute(f).Headline, "A repair is held up.")
 
 	f.Reports[1].Fills[0].Waits = ""
 	require.NotNil(t, Compute(f).Repairs.Pace.Remaining)

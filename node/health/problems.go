@@ -2,10 +2,9 @@ package health
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
-
-	"github.com/cairn-storage/cairn/store"
 )
 
 // Problem is a cause, with the conditions that follow from it. It has the severity of the worst of them.
@@ -143,10 +142,20 @@ func (v *view) causeOf(c Condition, all []Condition, byName map[string][]int) in
 		return first(func(node string) bool { return slices.Contains(voters, node) }, slices.Concat(outages, voterFaults)...)
 	case c.is("redundancy-reduced"):
 		return first(nil, slices.Concat(dataFaults, []string{"bad-shards", "debts"})...)
-	case c.is(dataEffects...), c.is("repairing") && strings.Contains(c.What, ": "+store.KindUnavailable.String()):
+	case c.is("repairing") && v.blamesAbsentNode(c.What):
+		return first(nil, outages...)
+	case c.is(dataEffects...):
 		return first(nil, dataFaults...)
 	}
 	return -1
+}
+
+// blamesAbsentNode reports whether a node's error, which reports carry only as text, is that of a
+// call to a node that does not respond.
+func (v *view) blamesAbsentNode(text string) bool {
+	return slices.ContainsFunc(v.allNodes(), func(n Node) bool {
+		return !n.Reachable && strings.Contains(text, fmt.Sprintf("call node %d:", n.ID))
+	})
 }
 
 // outage returns one condition for all zones and nodes that are absent, if there are any. They are

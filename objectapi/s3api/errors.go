@@ -94,13 +94,13 @@ func toS3(err error) *s3err.Error {
 	case code == s3err.PreconditionFailed:
 		return e.With("Condition", conditions[reason])
 	case code == s3err.InvalidRequest || code == s3err.InvalidTag || code == s3err.QuotaExceeded || reason == iam.ReasonBudget ||
-		reason == machine.ReasonLocked || reason == machine.ReasonAhead:
+		reason == iam.ReasonGuesses || reason == machine.ReasonLocked || reason == machine.ReasonAhead:
 		var se *store.Error
 		if errors.As(err, &se) && se.Hint != "" {
 			e.Message = se.Hint
 		}
 	case kind == store.KindUnavailable:
-		e.Message = "The cluster cannot serve the request now. Try again; if it keeps failing, `cairn status` shows which nodes or disks are down."
+		e.Message = "The cluster is busy or partly unavailable. Try again later; if it keeps failing, run `cairn status`."
 	case kind == store.KindNoSpace:
 		e.Message = "The cluster is out of space. Delete data or add disks."
 		e.HTTPStatus = http.StatusInsufficientStorage // SDKs retry a 503 before they report it

@@ -22,6 +22,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/objectapi/frame"
 	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/objectapi/s3err"
@@ -402,6 +403,7 @@ func TestErrorTable(t *testing.T) {
 	}
 	require.Equal(t, clientGone, toS3(context.Canceled).Code)
 	require.Contains(t, toS3(&store.Error{Kind: store.KindUnavailable}).Message, "cairn status", "an outage is not the client's fault")
+	require.Equal(t, "invalid signatures", toS3(&store.Error{Kind: store.KindUnavailable, Reason: iam.ReasonGuesses, Hint: "invalid signatures"}).Message)
 }
 
 func TestObservation(t *testing.T) {

@@ -36,6 +36,7 @@ var nodeListing = listing[client.Node]{
 type nodeDisk struct {
 	Node string `json:"node"`
 	client.Disk
+	reachable bool // its node has responded
 }
 
 var diskListing = listing[nodeDisk]{
@@ -44,7 +45,7 @@ var diskListing = listing[nodeDisk]{
 		disks := []nodeDisk{}
 		for _, n := range nodes {
 			for _, d := range n.Disks {
-				disks = append(disks, nodeDisk{n.Name, d})
+				disks = append(disks, nodeDisk{n.Name, d, n.Reachable})
 			}
 		}
 		return disks, err
@@ -53,9 +54,9 @@ var diskListing = listing[nodeDisk]{
 	heads: "DISK\tNODE\tSTATE\tHEALTH\tCLASS\tUSED\tSIZE\tPATH",
 	row: func(d *nodeDisk) string {
 		used := "?"
-		if d.Used+d.Free > 0 {
+		if d.reachable && d.Used+d.Free > 0 {
 			used = size(d.Used)
 		}
-		return fmt.Sprintf("%d\t%s\t%s\t%s\t%s\t%s\t%s\t%s", d.ID, d.Node, d.State, d.Health, d.Class, used, size(d.Bytes), orDash(plain(d.Path)))
+		return fmt.Sprintf("%d\t%s\t%s\t%s\t%s\t%s\t%s\t%s", d.ID, d.Node, d.State, diskHealth(d.Disk, d.reachable), d.Class, used, size(d.Bytes), orDash(plain(d.Path)))
 	},
 }

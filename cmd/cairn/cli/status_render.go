@@ -93,10 +93,7 @@ func renderNode(w *tabwriter.Writer, s *client.Status, zone string, n client.Nod
 		fmt.Fprintf(w, "%s\tnone\t\t\t\t\t%s\n", head, leads)
 	}
 	for _, d := range n.Disks {
-		health := d.Health
-		if !n.Reachable && health == "healthy" { // only as of its last heartbeat
-			health = "unknown"
-		}
+		health := diskHealth(d, n.Reachable)
 		if d.State != "in" {
 			health = d.State
 		}
@@ -113,6 +110,14 @@ func renderNode(w *tabwriter.Writer, s *client.Status, zone string, n client.Nod
 		fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s\t%s\t%s\n", head, d.ID, health, used, size(d.Bytes), shards, leads)
 		head, leads = "\t\t\t", ""
 	}
+}
+
+// diskHealth does not call a disk healthy on the word of its node's last heartbeat.
+func diskHealth(d client.Disk, reachable bool) string {
+	if !reachable && d.Health == "healthy" {
+		return "unknown"
+	}
+	return d.Health
 }
 
 // diskUse also gives the free space if much of the disk is neither used nor free, as on a shared filesystem.

@@ -77,6 +77,9 @@ func TestNodeThatHasJustStoppedShowsNoFigures(t *testing.T) {
 	f.Reports[2] = &health.Report{Err: errors.New("refused")}
 	text := renderStatus(overWire[*client.Status](t, health.Compute(f.Facts)), false)
 	require.Regexp(t, `up, not responding .* unknown +\? `, text)
+
+	disk := nodeDisk{Disk: client.Disk{Health: "healthy", Class: "ssd", Free: 1 << 30}}
+	require.Contains(t, diskListing.row(&disk), "unknown\tssd\t?")
 }
 
 // overWire returns a server-side value as the client decodes it.
