@@ -3,6 +3,7 @@ package server
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/cairn-storage/cairn/account/iam/oidc"
@@ -12,8 +13,12 @@ import (
 
 func (s *Server) newConsole() (*console.Console, error) {
 	set := &s.cfg.Settings
+	dir, err := filepath.Abs(set.Dir)
+	if err != nil {
+		return nil, err
+	}
 	cfg := console.Config{
-		IAM: s.iam, ClusterKey: s.node.SigningKey(), Region: set.Region, Proxies: s.proxies, Dev: s.cfg.Dev != nil, Logger: s.cfg.Logger,
+		Dir: dir, IAM: s.iam, ClusterKey: s.node.SigningKey(), Region: set.Region, Proxies: s.proxies, Dev: s.cfg.Dev != nil, Logger: s.cfg.Logger,
 		URL: strings.TrimSuffix(set.Console.URL, "/"), S3URL: strings.TrimSuffix(set.Console.S3URL, "/"),
 	}
 	if o := set.Console; o.Issuer != "" {

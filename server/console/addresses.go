@@ -61,64 +61,6 @@ func (v *visit) s3Endpoint() string {
 	return (*at)(hostOf(v.r))
 }
 
-// adminAddress returns the value of --admin, or "" if the browser is on a node or in a tunnel to one.
-// Commands there need the node's token, which they find only without the flag.
-func (v *visit) adminAddress() string {
-	if forwarded.Secure(v.r) {
-		return "https://" + v.r.Host
-	}
-	return when(v.console.cfg.Dev, "http://"+v.r.Host)
-}
-
-var (
-	awsProgram = regexp.MustCompile(`^(\w+=\$\()?aws `)
-	// ownAddress matches the commands of Cairn that do not use the admin API.
-	ownAddress = regexp.MustCompile(`^cairn (join |(mount|volume map) .* --server )`)
-)
-
-// privately opens a subshell whose new files only their owner can read.
-const privately = "(umask 077; "
-
-// Command implements [ui.Viewer]: it points each line at this cluster. No argument has a line break; see [quote].
-func (v *visit) Command(text string) string {
-	if inner, ok := strings.CutPrefix(text, privately); ok {
-		inner = v.Command(strings.TrimSuffix(inner, ")"))
-		return when(inner != "", privately+inner+")")
-	}
-	lines := strings.Split(text, "\n")
-	for i, line := range lines {
-		program := awsProgram.FindString(line)
-		switch {
-		case program != "" && !strings.HasPrefix(line, "aws --endpoint-url "):
-			lines[i] = program + v.awsFlags(v.s3Endpoint()) + " " + line[len(program):]
-		case !strings.HasPrefix(line, "cairn ") || ownAddress.MatchString(line):
-		case !v.operator:
-			return ""
-		default:
-			command, chained := strings.CutSuffix(line, " &&")
-			lines[i] = sh(command, flag("--admin", v.adminAddress())) + when(chained, " &&") // also valid after a redirection
-		}
-	}
-	return strings.Join(lines, "\n")
-}
-
-func (v *visit) awsFlags(endpoint string) string {
-	return sh("--endpoint-url", endpoint, "--region", v.console.cfg.Region)
-}
-
-// setupFor says where a command finds its credentials.
-func (v *visit) setupFor(command string) string {
-	switch {
-	case awsProgram.MatchString(command):
-		return "With your access key in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or in a profile."
-	case v.console.cfg.Dev:
-		return ""
-	case v.adminAddress() == "":
-		return "On a node of the cluster."
-	}
-	return "After cairn login " + v.adminAddress()
-}
-
 var apiPath = regexp.MustCompile(`^/(v\d+|debug|metrics|healthz|readyz)(/|$)`)
 
 // wantsPage reports whether a browser asks for a path that is not the admin API's.

@@ -21,6 +21,7 @@ type Config struct {
 	IAM        *iam.Service
 	ClusterKey [32]byte
 	Region     string
+	Dir        string // the node's directory, as an absolute path
 	URL, S3URL string // the public addresses; empty: those of this node
 	Proxies    forwarded.Proxies
 	OIDC       *OIDC // nil: only access keys sign in

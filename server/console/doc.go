@@ -9,7 +9,8 @@
 // routes.go lists every URL. A screen is a function that returns a [ui.Page]. An action returns a
 // form and a plan (action.go): GET shows the form, and POST runs the plan. The plan also yields the
 // equivalent command line, so that both come from the same input. A step checks before it changes
-// anything; chain.go does that for several calls, and bulk.go for many objects.
+// anything; chain.go does that for several calls, and bulk.go for many objects. commands.go points
+// every command that a page shows at this cluster.
 //
 // Each route says who is offered it (offers.go), and rendering leaves out the other links. For that
 // and for checks, permissions.go foresees IAM's decisions, and [backend.Inspector] quotas and other

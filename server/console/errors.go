@@ -163,7 +163,7 @@ func (v *visit) explain(err error) any {
 	_, message := describe(err)
 	to := v.denialURL(err)
 	if to != "" {
-		return ui.P(message, " ", link("Why was this denied?", to))
+		return ui.P(ui.Prose(message), " ", link("Why was this denied?", to))
 	}
 	return ui.P(ui.Prose(message))
 }

@@ -133,7 +133,7 @@ func (v *visit) mountLines(f *client.Filesystem) any {
 	if f.NFSMountCommand != "" {
 		remote = append(remote, ui.Muted("Over NFS, on a host that the export allows:"), ui.Command(f.NFSMountCommand))
 	}
-	return []any{ui.Muted("On a node, or after cairn login:"), ui.Command(script(sh("mkdir -p", dir), sh("cairn mount", f.Name, dir))), remote}
+	return []any{ui.Muted("Through the admin API:"), ui.Command(script(sh("mkdir -p", dir), sh("cairn mount", f.Name, dir))), remote}
 }
 
 func (v *visit) mounts(f *client.Filesystem) (any, error) {

@@ -11,6 +11,10 @@ type Viewer interface {
 	Offers(url string) bool
 	// Command returns a command line as this user must run it, or "" if the user cannot.
 	Command(line string) string
+	// Quoted is Command for text that a message has in backquotes. It leaves nothing out.
+	Quoted(text string) string
+	// Where says where a command line must be run, or is "" if that needs no words.
+	Where(line string) string
 }
 
 type viewerKey struct{}
@@ -34,4 +38,18 @@ func commandFor(ctx context.Context, line string) string {
 		return v.Command(line)
 	}
 	return line
+}
+
+func quotedFor(ctx context.Context, text string) string {
+	if v, ok := ctx.Value(viewerKey{}).(Viewer); ok {
+		return v.Quoted(text)
+	}
+	return text
+}
+
+func whereFor(ctx context.Context, line string) string {
+	if v, ok := ctx.Value(viewerKey{}).(Viewer); ok {
+		return v.Where(line)
+	}
+	return ""
 }

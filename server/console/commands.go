@@ -1,0 +1,101 @@
+package console
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/cairn-storage/cairn/internal/forwarded"
+)
+
+// adminAddress returns the value of --admin. Without TLS the browser is on the node or in a tunnel to
+// it. Commands there need the node's token, which they read only if they are given its directory.
+func (v *visit) adminAddress() string {
+	switch {
+	case forwarded.Secure(v.r):
+		return "https://" + v.r.Host
+	case v.console.cfg.Dev || v.console.cfg.Dir == "" || !v.operator:
+		return "http://" + v.r.Host
+	}
+	return v.console.cfg.Dir
+}
+
+var (
+	awsProgram = regexp.MustCompile(`(?m)^(if |\w+=\$\()?aws `)
+	// withoutAdmin matches the commands of Cairn that do not use the admin API. For some of them,
+	// --admin is the address to listen on.
+	withoutAdmin = regexp.MustCompile(`^cairn ((join|server|dev|login|config|umount|volume (unmap|mapped))( |$)|(offsite )?restore$|(mount|volume map) .* --server |[a-z ]*--help$)`)
+)
+
+func usesAdminAPI(line string) bool {
+	return strings.HasPrefix(line, "cairn ") && !withoutAdmin.MatchString(line)
+}
+
+// privately opens a subshell whose new files only their owner can read.
+const privately = "(umask 077; "
+
+// linesOf returns the lines of a command, without a subshell. No argument has a line break; see [quote].
+func linesOf(text string) []string {
+	if inner, ok := strings.CutPrefix(text, privately); ok {
+		text = strings.TrimSuffix(inner, ")")
+	}
+	return strings.Split(text, "\n")
+}
+
+func needsOperator(text string) bool { return slices.ContainsFunc(linesOf(text), usesAdminAPI) }
+
+// pointed returns a command whose every line names this cluster.
+func (v *visit) pointed(text string) string {
+	lines := linesOf(text)
+	for i, line := range lines {
+		program := awsProgram.FindString(line)
+		switch {
+		case program != "" && !strings.HasPrefix(line, "aws --endpoint-url "):
+			lines[i] = program + v.awsFlags(v.s3Endpoint()) + " " + line[len(program):]
+		case usesAdminAPI(line):
+			command, chained := strings.CutSuffix(line, " &&")
+			lines[i] = sh(command, "--admin", v.adminAddress()) + when(chained, " &&") // also valid after a redirection
+		}
+	}
+	whole := strings.Join(lines, "\n")
+	return cmp.Or(when(strings.HasPrefix(text, privately), privately+whole+")"), whole)
+}
+
+func (v *visit) awsFlags(endpoint string) string {
+	return sh("--endpoint-url", endpoint, "--region", v.console.cfg.Region)
+}
+
+// Command implements [ui.Viewer].
+func (v *visit) Command(text string) string {
+	return when(v.operator || !needsOperator(text), v.pointed(text))
+}
+
+// Quoted implements [ui.Viewer]. What a command writes to a file may be secret.
+func (v *visit) Quoted(text string) string {
+	if usesAdminAPI(text) && strings.Contains(text, " > ") {
+		text = privately + text + ")"
+	}
+	return v.pointed(text)
+}
+
+// Where implements [ui.Viewer].
+func (v *visit) Where(text string) string {
+	switch at := v.adminAddress(); {
+	case !needsOperator(text) || v.console.cfg.Dev:
+		return ""
+	case forwarded.Secure(v.r):
+		return "After cairn login " + at
+	}
+	return "On the node that serves this console, as root or as the node’s user."
+}
+
+// notesOn says what a form's command of the AWS CLI needs, and how any command differs from its button.
+func notesOn(s step) string {
+	notes := []string{
+		s.caveat,
+		when(strings.Contains(s.command, " &&\n"), "The commands stop at the first failure. Unlike the button, they do not check permissions and quotas first."),
+		when(awsProgram.MatchString(s.command), "With your access key in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or in a profile."),
+	}
+	return strings.Join(strings.Fields(strings.Join(notes, " ")), " ")
+}

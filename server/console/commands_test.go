@@ -1,0 +1,50 @@
+package console
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/a-h/templ"
+	"github.com/stretchr/testify/require"
+
+	"github.com/cairn-storage/cairn/server/console/ui"
+)
+
+func onLoopback() *visit {
+	return &visit{console: New(Config{Dir: "/srv/node a"}), r: httptest.NewRequest(http.MethodGet, "http://127.0.0.1:9001/", nil), operator: true}
+}
+
+func rendered(t *testing.T, v *visit, part templ.Component) string {
+	var page strings.Builder
+	require.NoError(t, part.Render(ui.WithViewer(t.Context(), v), &page))
+	return strings.NewReplacer("&#39;", "'", "&gt;", ">").Replace(page.String())
+}
+
+func TestCommandsOnLoopbackNameTheNodeDirectory(t *testing.T) {
+	v := onLoopback()
+	page := rendered(t, v, ui.Command("cairn fs delete f"))
+	require.Contains(t, page, "<code>cairn fs delete f --admin '/srv/node a'</code>")
+	require.Contains(t, page, "On the node that serves this console")
+	require.NotContains(t, rendered(t, v, ui.Command("cairn join - --once")), "On the node")
+}
+
+func TestCommandsInMessagesNameTheCluster(t *testing.T) {
+	v := onLoopback()
+	const kit = "(umask 077; cairn offsite kit > kit.json --admin '/srv/node a')"
+	for quoted, want := range map[string]string{
+		"cairn upgrade finalize":                    "cairn upgrade finalize --admin '/srv/node a'",
+		"cairn restore accept":                      "cairn restore accept --admin '/srv/node a'",
+		"cairn offsite kit > kit.json":              kit,
+		"(umask 077; cairn offsite kit > kit.json)": kit,
+		"cairn server --bootstrap":                  "cairn server --bootstrap",
+		"cairn offsite restore":                     "cairn offsite restore",
+		"cairn node remove --help":                  "cairn node remove --help",
+		"systemctl status cairn":                    "systemctl status cairn",
+	} {
+		require.Contains(t, rendered(t, v, ui.Prose("run `"+quoted+"`")), "<code>"+want+"</code>")
+	}
+	v.operator = false
+	require.Contains(t, rendered(t, v, ui.Prose("ask for `cairn fs list`")), "<code>cairn fs list --admin http://127.0.0.1:9001</code>")
+}
