@@ -146,10 +146,11 @@ func createBucket(v *visit) (*action, error) {
 		if strings.Contains(name, "/") {
 			in.reject("name", "it cannot contain a slash")
 		}
+		command := allOf(sh("aws s3api create-bucket", flag("--bucket", name), flag("--object-lock-enabled-for-bucket", lock)),
+			when(versioning, v.versioningStep(name, types.BucketVersioningStatusEnabled).command))
 		return step{
-			command: allOf(sh("aws s3api create-bucket", flag("--bucket", name), flag("--object-lock-enabled-for-bucket", lock)),
-				when(versioning, v.versioningStep(name, types.BucketVersioningStatusEnabled).command)),
-			done: "Created the bucket " + name + ".", next: to(bucketURL(name)),
+			command: unlessTaken(command, sh("aws s3api head-bucket", flag("--bucket", name))),
+			done:    "Created the bucket " + name + ".", next: to(bucketURL(name)),
 			check: func() error { return v.checkNewBucket(name, versioning) },
 			run: func() error {
 				if _, err := v.S3.CreateBucket(v.ctx, request); err != nil || !versioning {

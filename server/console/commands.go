@@ -94,7 +94,7 @@ func (v *visit) Where(text string) string {
 func notesOn(s step) string {
 	notes := []string{
 		s.caveat,
-		when(strings.Contains(s.command, " &&\n"), "The commands stop at the first failure. Unlike the button, they do not check permissions and quotas first."),
+		when(strings.Contains(s.command, " &&\n"), "The commands stop at the first failure. Unlike the button, they do not check first that all can succeed."),
 		when(awsProgram.MatchString(s.command), "With your access key in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or in a profile."),
 	}
 	return strings.Join(strings.Fields(strings.Join(notes, " ")), " ")

@@ -35,7 +35,9 @@ func restoreFromSnapshot(v *visit, s selection) (*action, error) {
 			}
 			return failure(v.clonable(s))
 		})
-		whole.command = strings.ReplaceAll(whole.command, " &&\n", "\n") // a command fails if it skips a name
+		if in.text("where") != "beside" { // a command fails if it skips a name
+			whole.command = strings.ReplaceAll(whole.command, " &&\n", "\n")
+		}
 		whole.summary = r.summary
 		whole.next = to(v.toFolderOf(folder).URL)
 		whole.timeout = treeTime

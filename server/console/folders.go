@@ -14,7 +14,7 @@ func createFolder(v *visit) (*action, error) {
 	return &action{title: "Create a folder", back: v.toFolderOf(parent), fields: []ui.Field{needed("name", "Name", "")}, plan: func(in *input) step {
 		key := parent + strings.Trim(in.required("name"), "/") + "/"
 		return step{
-			command: sh("aws s3api put-object", flag("--bucket", bucket), flag("--key", key)),
+			command: sh("aws s3api put-object", flag("--bucket", bucket), flag("--key", key), "--if-none-match", "*"),
 			done:    "Created the folder.", next: to(href(bucketURL(bucket), "prefix", key)),
 			check: func() error { return unless(v.checkNoFolder(key), "AccessDenied") },
 			run: func() error {

@@ -101,8 +101,9 @@ func (v *visit) checkNewAlias(alias string) error {
 func createKMSKey(v *visit) (*action, error) {
 	return &action{title: "Create a KMS key", back: toKMS, fields: []ui.Field{needed("alias", "Alias", "The name by which buckets and volumes refer to it.")}, plan: func(in *input) step {
 		alias := "alias/" + strings.TrimPrefix(in.required("alias"), "alias/")
+		command := allOf("key=$(aws kms create-key --query KeyMetadata.KeyId --output text)", sh(`aws kms create-alias --target-key-id "$key" --alias-name`, alias))
 		return step{
-			command: "key=$(aws kms create-key --query KeyMetadata.KeyId --output text)\n" + sh(`aws kms create-alias --target-key-id "$key" --alias-name`, alias),
+			command: unlessTaken(command, sh("aws kms describe-key --key-id", alias)),
 			done:    "Created the key.", check: func() error { return v.checkNewAlias(alias) },
 			run: func() error {
 				var created struct{ KeyMetadata kmsKey }

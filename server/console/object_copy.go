@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -51,36 +50,6 @@ func (r *relocation) ends(e entry) (from, to object) {
 	return r.objectOf(e), object{r.visit, r.bucket, r.of(e.key), ""}
 }
 
-// command spells out the conditions, because `aws s3 cp` and `mv` overwrite. It is "" if there is none.
-func (r *relocation) command(key string) string {
-	from, to := r.ends(entry{key: key})
-	if !isFolder(key) {
-		head, err := from.head()
-		if err != nil {
-			return ""
-		}
-		command := from.copyCommand(to, head, r.taken == "replace")
-		return allOf(command, when(r.move && command != "", sh("aws s3 rm", from.address())))
-	}
-	plain := sh("aws s3 "+cmp.Or(when(r.move, "mv"), "cp"), "--recursive", from.address(), to.address())
-	if r.taken == "replace" {
-		return plain
-	}
-	count := sh("taken=$(aws s3api list-objects-v2", flag("--bucket", to.bucket), flag("--prefix", to.key)) + " --no-paginate --query KeyCount --output text)"
-	return script(count, `if [ "$taken" != 0 ]; then echo 'The destination must be a new folder.'; else`, plain+"; fi")
-}
-
-// copyCommand is [object.copyTo] for the AWS CLI, or "" if one request cannot do it.
-func (o object) copyCommand(to object, head *s3.HeadObjectOutput, replace bool) string {
-	if aws.ToInt64(head.ContentLength) > maxCopy {
-		return ""
-	}
-	return sh("aws s3api copy-object", to.flags(), "--copy-source", o.bucket+"/"+o.key+when(o.version != "", "?versionId="+o.version),
-		flag("--if-none-match", when(!replace, "*")), flag("--storage-class", head.StorageClass),
-		flag("--server-side-encryption", when(head.SSEKMSKeyId != nil, head.ServerSideEncryption)), flag("--ssekms-key-id", aws.ToString(head.SSEKMSKeyId)),
-		flag("--website-redirect-location", aws.ToString(head.WebsiteRedirectLocation)))
-}
-
 // resumption says how to finish after an interruption.
 func (r *relocation) resumption() string {
 	switch {
@@ -96,10 +65,8 @@ func (r *relocation) step(in *input, verb string) step {
 	s := bulk{
 		visit: r.visit, keys: r.selected.keys(), copies: true, verb: verb, check: r.check, checkTotal: r.checkQuota, change: r.change,
 		skipping: "for which the name was taken", resume: "Nothing is lost. To finish, " + r.resumption(), prepare: r.inspectBuckets,
-	}.step(in, r.selected.commands(r.command))
-	if slices.ContainsFunc(r.selected.names, isFolder) {
-		s.caveat = "Unlike the button, the command drops the KMS keys and storage classes of objects in folders, and may drop their tags and metadata."
-	}
+	}.step(in, r.command())
+	s.caveat = r.caveat()
 	return s
 }
 

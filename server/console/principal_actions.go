@@ -200,6 +200,9 @@ func editInlinePolicy(p principal) (*action, error) {
 	}
 	return &action{title: "Inline policy " + name, submit: "Save", fields: fields, plan: func(in *input) step {
 		s := p.iamStep("Put"+p.kind+"Policy", p.params("PolicyName", cmp.Or(name, in.required("name")), "PolicyDocument", compact(in.policy("policy", policy.OfIdentity))), "Saved the policy.")
+		if name == "" {
+			s.command = unlessTaken(s.command, iamCommand("Get"+p.kind+"Policy", p.params("PolicyName", in.required("name"))))
+		}
 		s.check = when(name == "", func() error {
 			found, err := p.iamAll("List"+p.kind+"Policies", p.params())
 			if slices.ContainsFunc(found.Inline, func(taken string) bool { return strings.EqualFold(taken, in.text("name")) }) {

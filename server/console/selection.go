@@ -90,7 +90,7 @@ func (s selection) commands(of func(key string) string) string {
 	for _, key := range s.keys() {
 		lines = append(lines, of(key))
 	}
-	return when(!slices.Contains(lines, ""), script(lines...))
+	return when(!slices.Contains(lines, ""), allOf(lines...))
 }
 
 // renaming is a change of keys: the prefix from becomes to.

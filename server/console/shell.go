@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/cairn-storage/cairn/server/console/ui"
@@ -27,18 +28,28 @@ func sh(program string, args ...any) string {
 }
 
 // script joins the commands that are not empty.
-func script(commands ...string) string {
-	var lines []string
-	for _, c := range commands {
-		if c != "" {
-			lines = append(lines, c)
-		}
-	}
-	return strings.Join(lines, "\n")
+func script(commands ...string) string { return joined(commands, "\n") }
+
+// allOf is [script] for commands each of which runs only if the one before has succeeded.
+func allOf(commands ...string) string { return joined(commands, " &&\n") }
+
+func joined(commands []string, separator string) string {
+	return strings.Join(slices.DeleteFunc(slices.Clone(commands), func(c string) bool { return c == "" }), separator)
 }
 
-// allOf is [script] for commands of one line, each of which runs only if the one before has succeeded.
-func allOf(commands ...string) string { return strings.ReplaceAll(script(commands...), "\n", " &&\n") }
+// ifAny runs one command if a probe succeeds, and otherwise another. Probes print nothing.
+func ifAny(probes []string, then, otherwise string) string {
+	const silent = " >/dev/null 2>&1"
+	return "if " + strings.Join(probes, silent+" ||\n") + silent + "; then " + then + "; else\n" + otherwise + "; fi"
+}
+
+// unlessTaken fails in place of a command if a probe finds that a name exists.
+func unlessTaken(command string, probes ...string) string {
+	if len(probes) == 0 {
+		return command
+	}
+	return ifAny(probes, "echo 'Nothing was changed: the name is taken.' >&2; false", command)
+}
 
 // flag returns a flag with its value, or nothing for a zero value. true is a flag without a value.
 func flag[T comparable](name string, value T) []string {

@@ -19,7 +19,7 @@ func nameTag(resource, name string) []string {
 }
 
 func (v *visit) volumeCreation(req client.CreateVolumeRequest) step {
-	ec2 := "zone=$(aws ec2 describe-availability-zones --query 'AvailabilityZones[0].ZoneName' --output text)\n"
+	ec2 := "zone=$(aws ec2 describe-availability-zones --query 'AvailabilityZones[0].ZoneName' --output text) &&\n"
 	ec2 += sh(`aws ec2 create-volume --availability-zone "$zone"`, flag("--size", req.SizeGiB), flag("--volume-type", req.Type), flag("--iops", req.IOPS),
 		flag("--snapshot-id", req.From), flag("--encrypted", req.Encrypted), flag("--kms-key-id", req.Key), nameTag("volume", req.Name))
 	if strings.HasPrefix(req.From, "vol-") {

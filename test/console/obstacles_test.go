@@ -111,7 +111,8 @@ func TestCommandsKeepWhatButtonsKeep(t *testing.T) {
 	shell(t, plain.preview(t, plain.on("rename", "d/", "a"), "name", "b").Command)
 	require.Regexp(t, "STANDARD_IA.*arn:aws:kms", plain.see(t, plain.path+"/object?key=d/b").text())
 	require.Equal(t, map[string]string{"d/b": ""}, plain.files(t, ""))
-	require.Contains(t, plain.see(t, plain.on("copy", "", "d/")).text(), "drops the KMS keys")
+	shell(t, plain.preview(t, plain.on("copy", "", "d/"), "to", "e").Command)
+	require.Regexp(t, "STANDARD_IA.*arn:aws:kms", plain.see(t, plain.path+"/object?key=e/d/b").text())
 	require.Contains(t, plain.see(t, "/operations/backups").text(), "(umask 077; cairn offsite kit > kit.json --admin "+c.Admin+")")
 
 	home := c.root.newFilesystem(t, "home")
