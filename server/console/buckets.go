@@ -30,9 +30,12 @@ func listBuckets(v *visit) (*ui.Page, error) {
 	all, err := v.allBuckets()
 	named := statusOf(err) == http.StatusForbidden
 	table := ui.NewTable(empty("This account has no buckets yet.", create), "Name", ">Size", ">Objects", "Created", "")
+	var patterns []string
 	if named {
 		all = v.namedBuckets()
-		table = ui.NewTable("Your policies name no bucket. Open one by its name, or ask for the permission s3:ListAllMyBuckets.", table.Head[:3]...)
+		patterns = v.bucketPatterns()
+		reason := cmp.Or(when(patterns != nil, "You may not list buckets."), "Your policies name no bucket.")
+		table = ui.NewTable(reason+" Open one by its name, or ask for the permission s3:ListAllMyBuckets.", table.Head[:3]...)
 	} else if err != nil {
 		return nil, err
 	}
@@ -45,6 +48,7 @@ func listBuckets(v *visit) (*ui.Page, error) {
 	}
 	return &ui.Page{Title: "Buckets", Actions: []ui.Link{create}, Body: ui.Card{Title: when(named, "Buckets that your policies name"), Body: []any{
 		body, when(len(shown) > 0, ui.Muted("The figures include old versions and incomplete uploads.")),
+		when(patterns != nil, ui.P("Your policies cover the buckets whose names match ", ui.Code(strings.Join(patterns, ", ")), ".")),
 		when(named, ui.Filter("Open", needed("open", "Another bucket’s name", ""))),
 	}}}, nil
 }
@@ -100,10 +104,10 @@ func (v *visit) bucketSizes(buckets []types.Bucket) [][2]any {
 	return sizes
 }
 
-var bucketOfARN = regexp.MustCompile(`^arn:aws:s3:::([a-z0-9.-]+)(/|$)`)
+var bucketOfARN = regexp.MustCompile(`^arn:aws:s3:::([a-z0-9.*?-]+)(/|$)`)
 
-// namedBuckets is the list for a user who may not list buckets: those that the user's own policies name.
-func (v *visit) namedBuckets() (all []types.Bucket) {
+// bucketsInPolicies returns the names and patterns of buckets for which the user's own policies allow something.
+func (v *visit) bucketsInPolicies() []string {
 	named := map[string]bool{}
 	for _, source := range cmp.Or(v.who.Principal, &iam.Principal{}).Policies {
 		for _, statement := range source.Policy.Outlines() {
@@ -114,10 +118,26 @@ func (v *visit) namedBuckets() (all []types.Bucket) {
 			}
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(named)) {
+	return slices.Sorted(maps.Keys(named))
+}
+
+func isPattern(name string) bool { return strings.ContainsAny(name, "*?") }
+
+// namedBuckets is the list for a user who may not list buckets.
+func (v *visit) namedBuckets() (all []types.Bucket) {
+	for _, name := range slices.DeleteFunc(v.bucketsInPolicies(), isPattern) {
 		all = append(all, types.Bucket{Name: &name})
 	}
 	return all
+}
+
+func (v *visit) bucketPatterns() (patterns []string) {
+	for _, name := range v.bucketsInPolicies() {
+		if isPattern(name) {
+			patterns = append(patterns, name)
+		}
+	}
+	return patterns
 }
 
 // checkNewBucket is needed because S3 reports success to the owner of a bucket that exists.

@@ -107,7 +107,9 @@ func (v *visit) could(action string) bool {
 		return true
 	}
 	applies := func(s policy.Outline) bool {
-		return s.NotResource || slices.ContainsFunc(s.Resources, func(resource string) bool { return appliesTo(action, resource) })
+		return s.NotResource || slices.ContainsFunc(s.Resources, func(resource string) bool {
+			return appliesTo(action, resource) && v.admitsNew(action, resource)
+		})
 	}
 	for _, layer := range [][]iam.Source{p.Policies, p.Boundary, p.SessionPolicies} {
 		if layer != nil && !slices.ContainsFunc(statements(layer, policy.Allow, action), applies) {
