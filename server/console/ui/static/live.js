@@ -4,6 +4,12 @@ import { byID, partOf } from "./dom.js";
 
 const focusable = "a[href], button, input, select, textarea, summary, [tabindex]";
 
+/** Milliseconds after which a load without a response marks the page as out of date. The load continues. */
+const staleAfter = 4_000;
+
+/** The most milliseconds between the end of one load and the next, so that a page is never old without a notice. */
+const longestDelay = 10_000;
+
 /** Counts the loads, so that a slow one cannot replace the result of a later one. */
 let loads = 0;
 
@@ -21,7 +27,8 @@ export function startLive() {
     if (wanted()) {
       await reload("content", wanted);
     }
-    setTimeout(tick, Math.max(interval, 2 * (performance.now() - began))); // a slow page is an expensive one
+    const delay = Math.min(2 * (performance.now() - began), longestDelay); // a slow page is an expensive one
+    setTimeout(tick, Math.max(interval, delay));
   };
   setTimeout(tick, interval);
 
@@ -43,7 +50,7 @@ export function startLive() {
  */
 export async function reload(id = "content", wanted = () => true) {
   const turn = ++loads;
-  const stale = byID("stale");
+  const overdue = setTimeout(() => markStale(turn, true), staleAfter);
   try {
     const response = await fetch(location.href, { signal: AbortSignal.timeout(30_000) });
     if (response.redirected) {
@@ -53,12 +60,27 @@ export async function reload(id = "content", wanted = () => true) {
     if (fresh && turn === loads && wanted()) {
       replace(byID(id), fresh);
     }
-    stale.hidden = fresh !== null;
+    markStale(turn, fresh === null);
   } catch {
-    stale.hidden = false;
+    markStale(turn, true);
+  } finally {
+    clearTimeout(overdue);
   }
-  if (!stale.hidden) {
-    stale.textContent = "This node does not respond, so the page is out of date. Any other node has the same console.";
+}
+
+/**
+ * Shows or hides the notice that the page is out of date, unless a later load has begun.
+ * @param {number} turn of the load
+ * @param {boolean} stale
+ */
+function markStale(turn, stale) {
+  if (turn !== loads) {
+    return;
+  }
+  const notice = byID("stale");
+  notice.hidden = !stale;
+  if (stale) {
+    notice.textContent = "This node does not respond, so the page is out of date. Any other node has the same console.";
   }
 }
 
