@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/server/console/backend"
@@ -18,6 +18,7 @@ func (r *relocation) inspectBuckets() (err error) {
 	if err != nil {
 		return err
 	}
+	r.noRename.Store(!r.renames()) // a policy could deny the attempt, although it allows the copy
 	r.destination, err = r.inspect(r.bucket)
 	return err
 }
@@ -37,11 +38,20 @@ func (r *relocation) check(e entry) error {
 	case len(to.key) > maxKey:
 		return invalid("The new key of %s would have more than %d bytes.", from.key, maxKey)
 	}
-	err := cmp.Or(from.needs("s3:GetObject"), to.needs("s3:PutObject"))
-	if err == nil && r.move {
-		err = cmp.Or(from.needs("s3:DeleteObject"), to.needs("s3:GetObject"))
+	head, err := from.checkReadable()
+	if err != nil {
+		return err
 	}
-	if err == nil && r.destination.Exposed() {
+	tags, err := r.copiedTags(from)
+	if err != nil {
+		return err
+	}
+	for _, p := range r.permissions(e, head, tags) { // S3 checks them before it finds that a name is taken
+		if err := p.check(); err != nil {
+			return err
+		}
+	}
+	if r.destination.Exposed() {
 		err = r.checkPath(e, to)
 	}
 	if err != nil {
@@ -55,38 +65,42 @@ func (r *relocation) check(e entry) error {
 		return exists(to.address())
 	}
 	r.count(e, found)
-	head, err := from.checkReadable()
-	if err != nil {
-		return err
+	return r.checkCopy(from, head, len(tags) > 0)
+}
+
+// copiedTags returns the tags that a copy of the object gets.
+func (r *relocation) copiedTags(from object) ([]types.Tag, error) {
+	if r.renames() && !isFolder(from.key) {
+		return nil, nil
 	}
-	return r.checkCopy(from, to, head)
+	tagged, err := r.inspector().Tagged(r.ctx, r.source, from.key) // HEAD tells only those who may read the tags
+	if err != nil || !tagged {
+		return nil, err
+	}
+	if err := from.needs("s3:GetObjectTagging"); err != nil {
+		return nil, err
+	}
+	out, err := r.S3.GetObjectTagging(r.ctx, &s3.GetObjectTaggingInput{Bucket: &from.bucket, Key: &from.key})
+	if err != nil {
+		return nil, err
+	}
+	return out.TagSet, nil
 }
 
 // checkCopy finds the obstacles that depend on the object's attributes.
-func (r *relocation) checkCopy(from, to object, head *s3.HeadObjectOutput) error {
-	if r.renames() {
-		return nil
-	}
-	tagged, err := r.inspector().Tagged(r.ctx, r.source, from.key) // HEAD tells only those who may read the tags
+func (r *relocation) checkCopy(from object, head *s3.HeadObjectOutput, tagged bool) error {
 	plain := !tagged && head.SSEKMSKeyId == nil && head.WebsiteRedirectLocation == nil && className(string(head.StorageClass)) == "Standard"
 	switch {
-	case err != nil:
-		return err
+	case r.renames():
+		return nil
 	case r.move && locked(head):
 		return conflict("%s is under retention or a legal hold, which would not move with it. Copy it instead.", from.key)
 	case !plain && r.destination.Exposed():
 		return unfitForDirectory(from.key, "has tags, a class, a redirect or a KMS key")
+	case head.SSEKMSKeyId != nil:
+		return r.foresee("kms:GenerateDataKey", *head.SSEKMSKeyId, "kms:ViaService=s3."+r.console.cfg.Region+".amazonaws.com")
 	}
-	if tagged || aws.ToInt64(head.ContentLength) > maxCopy {
-		err = from.needs("s3:GetObjectTagging")
-	}
-	if tagged {
-		err = cmp.Or(err, to.needs("s3:PutObjectTagging"))
-	}
-	if key := head.SSEKMSKeyId; key != nil {
-		err = cmp.Or(err, r.foresee("kms:GenerateDataKey", *key))
-	}
-	return err
+	return nil
 }
 
 func unfitForDirectory(key, reason string) error {

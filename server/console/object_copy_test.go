@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/server/console/backend"
@@ -84,5 +86,26 @@ func TestMoveDeletesOnlyAfterAConfirmedCopy(t *testing.T) {
 				require.Equal(t, strings.Contains(call, "upload"), broken.seen["DELETE /dest/key upload"] != nil, "the parts are removed")
 			}
 		}
+	}
+}
+
+func TestTheCheckKnowsEachWriteOfACopy(t *testing.T) {
+	for _, size := range []int64{1, maxCopy + 1} {
+		s := &scriptedS3{size: size}
+		require.NoError(t, s.move(t))
+		sent := map[[2]bool]bool{}
+		for call, h := range s.seen {
+			if strings.HasPrefix(call, "PUT /dest/") || strings.HasPrefix(call, "POST /dest/") {
+				sent[[2]bool{h.Get("X-Amz-Copy-Source") == "from/key", h.Get("If-None-Match") == "*"}] = true
+			}
+		}
+		from := object{bucket: "from", key: "key"}
+		checked := map[[2]bool]bool{}
+		for _, p := range from.copyPermissions(object{bucket: "dest", key: "key"}, &s3.HeadObjectOutput{ContentLength: &size}, nil, false) {
+			if p.action == "s3:PutObject" {
+				checked[[2]bool{slices.Contains(p.keys, "s3:x-amz-copy-source=from/key"), slices.Contains(p.keys, ifNameIsFree)}] = true
+			}
+		}
+		require.Equal(t, sent, checked, "%d bytes", size)
 	}
 }
