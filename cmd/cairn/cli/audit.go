@@ -44,7 +44,7 @@ this CLI and calls from unidentified callers are logged in the root account. Wit
 	f.StringVar(&o.AccessKey, "access-key", "", "access key that signed the call (default all)")
 	f.StringVar(&o.Name, "name", "", "operation, such as CreateUser (default all)")
 	f.StringVar(&o.service, "service", "", "service, such as s3, iam or cairn (default all)")
-	f.StringVar(&o.Resource, "resource", "", "resource ARN, or the name or ID at its end (default all)")
+	f.StringVar(&o.Resource, "resource", "", "resource ARN, the name or ID at its end, or s3://BUCKET (default all)")
 	f.BoolVar(&o.ErrorsOnly, "errors", false, "show only denied and failed calls")
 	f.BoolVar(&o.ChangesOnly, "changes", false, "omit read-only calls")
 	f.IntVar(&o.limit, "limit", 50, "maximum number of records")
@@ -66,6 +66,7 @@ func moment(s string, now time.Time) (time.Time, error) {
 
 func (o *auditOptions) query() (q client.AuditQuery, err error) {
 	q = o.AuditQuery
+	q.Resource = resourceArg(q.Resource)
 	if o.service != "" {
 		q.Source = audit.Source(strings.TrimSuffix(o.service, ".amazonaws.com"))
 	}

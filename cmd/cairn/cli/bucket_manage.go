@@ -18,6 +18,24 @@ func bucketArg(arg string) string {
 	return cmp.Or(name, arg) // no name would mean all buckets
 }
 
+// bucketPath returns the BUCKET or BUCKET/KEY of an s3:// URL.
+func bucketPath(url string) (path string, ok bool) {
+	path, ok = strings.CutPrefix(url, mountd.BucketScheme)
+	bucket, key, _ := strings.Cut(path, "/")
+	if key == "" {
+		path = bucket
+	}
+	return path, ok && bucket != ""
+}
+
+// resourceArg turns an s3:// URL into the ARN of its bucket or object, and keeps anything else.
+func resourceArg(arg string) string {
+	if path, ok := bucketPath(arg); ok {
+		return "arn:aws:s3:::" + path
+	}
+	return arg
+}
+
 func newBucketCreateCommand(g *global) *cobra.Command {
 	var req client.CreateBucketRequest
 	c := &cobra.Command{

@@ -23,10 +23,10 @@ that allows it.
 
 The exit code is 1 if there is any such access, and 0 if there is none or a setting
 blocks it.`,
-		Example: "  cairn iam analyze\n  cairn iam analyze --account alice\n  cairn iam analyze arn:aws:s3:::photos",
+		Example: "  cairn iam analyze\n  cairn iam analyze --account alice\n  cairn iam analyze s3://photos",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: g.connected(func(c *cobra.Command, api *cluster, args []string) error {
-			r, err := api.AnalyzeAccess(c.Context(), account, strings.Join(args, ""))
+			r, err := api.AnalyzeAccess(c.Context(), account, resourceArg(strings.Join(args, "")))
 			if err != nil {
 				return err
 			}
@@ -85,14 +85,14 @@ func newExplainCommand(g *global) *cobra.Command {
 The caller is the ARN of a user, role or role session; the ARN, name or ID of an
 account, for its root user; a service principal; or "anonymous". The request is
 assumed to be made now, over TLS and with no source address. Use --key to set these
-and any other condition keys.
+and any other condition keys. RESOURCE is an ARN or s3://BUCKET[/KEY].
 
 The exit code is 0 if the request would be allowed, and 6 if it would be denied.`,
 		Example: `  cairn iam explain --as arn:aws:iam::123456789012:user/ann s3:GetObject arn:aws:s3:::photos/cat.jpg
   cairn iam explain --as anonymous s3:ListBucket arn:aws:s3:::photos --key aws:SourceIp=10.0.0.7 --key s3:prefix=pub/`,
 		Args: cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
-			if q.Action, q.Resource, q.ConditionKeys = args[0], args[1], map[string][]string{}; q.Principal == "" {
+			if q.Action, q.Resource, q.ConditionKeys = args[0], resourceArg(args[1]), map[string][]string{}; q.Principal == "" {
 				return usagef("--as is required: specify the caller")
 			}
 			for _, k := range keys {

@@ -91,6 +91,15 @@ func (o migrateOptions) check() (map[string]string, error) {
 	return renamed, nil
 }
 
+// omissionArg lets the NAME of KIND:NAME be an s3:// URL.
+func omissionArg(arg string) string {
+	kind, name, _ := strings.Cut(arg, ":")
+	if path, ok := bucketPath(name); ok {
+		return kind + ":" + path
+	}
+	return arg
+}
+
 func runMigrate(ctx context.Context, g *global, o migrateOptions, buckets []string) error {
 	from, err := sourceAddress(o.from)
 	if err != nil {
@@ -115,7 +124,7 @@ func runMigrate(ctx context.Context, g *global, o migrateOptions, buckets []stri
 	if err != nil {
 		return err
 	}
-	report, err := newMigrateReport(o.dryRun, o.accept)
+	report, err := newMigrateReport(o.dryRun, namesOf(o.accept, omissionArg))
 	if err != nil {
 		return err
 	}

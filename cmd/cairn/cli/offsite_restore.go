@@ -54,7 +54,7 @@ func restoreOne(g *global, kind, separator string, c *cobra.Command) *cobra.Comm
 	f.addPoint(c)
 	c.Args = cobra.ExactArgs(2)
 	c.RunE = g.connected(func(c *cobra.Command, api *cluster, args []string) error {
-		x := client.OffsiteRestoreRequest{OffsiteSelection: f.OffsiteSelection, Kind: kind, NewName: strings.TrimPrefix(args[1], "s3://")}
+		x := client.OffsiteRestoreRequest{OffsiteSelection: f.OffsiteSelection, Kind: kind, NewName: bucketArg(args[1])}
 		x.Name, x.Path, _ = strings.Cut(strings.TrimPrefix(args[0], "s3://"), separator)
 		meter := &record.Meter{}
 		stop := followOffsite(g.err, meter)
