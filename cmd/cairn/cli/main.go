@@ -42,10 +42,10 @@ func Main(args []string, in io.Reader, out, errw io.Writer) int {
 	root.SetIn(in)
 	root.SetOut(out)
 	root.SetErr(errw)
-	err := root.ExecuteContext(ctx)
+	c, err := root.ExecuteContextC(ctx)
 	code := exitCode(err)
 	if err != nil && !isSilent(err) {
-		fmt.Fprintf(g.err, "cairn: %s\n", errorText(err))
+		fmt.Fprintf(g.err, "cairn: %s%s\n", errorText(err), didYouMean(commandsForArgument(c, code)))
 		if isUnreachable(err) {
 			fmt.Fprintf(g.err, "cairn: the address came from %s; select another cluster with --admin or CAIRN_ADMIN\n", g.adminSource)
 		}

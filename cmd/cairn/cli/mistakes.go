@@ -5,28 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )
-
-// guesses are commands that people try, and the ones that do what they want.
-var guesses = map[string]string{
-	"cairn health":      "cairn status",
-	"cairn kms":         "cairn key",
-	"cairn s3":          "cairn bucket",
-	"cairn tenant":      "cairn account",
-	"cairn user":        "aws iam",
-	"cairn mb":          "cairn bucket create",
-	"cairn node create": "cairn join",
-	"cairn node drain":  "cairn apply --drain NODE",
-	"cairn disk delete": "cairn apply --drain DISK",
-	"cairn disk drain":  "cairn apply --drain DISK",
-
-	"cairn context create": "cairn login",
-}
 
 // explainArgErrors makes mistakes in arguments usage errors, with a suggestion or the usage line.
 func explainArgErrors(c *cobra.Command) {
@@ -60,36 +43,6 @@ func unknownCommand(c *cobra.Command, word string) error {
 	return usagef("unknown command %q for %q (see `%[2]s --help`)%s", word, c.CommandPath(), didYouMean(similarCommands(c, word)))
 }
 
-// similarCommands returns the commands below c that a mistaken word may stand for.
-func similarCommands(c *cobra.Command, word string) (paths []string) {
-	verb := usualName(word)
-	if guess := guesses[c.CommandPath()+" "+verb]; guess != "" {
-		return []string{guess}
-	}
-	// The word may be right, but in another place: "cairn snapshot", "cairn fs mount".
-	for _, other := range slices.Concat(allCommands(c)[1:], c.Root().Commands()) {
-		if other.Name() == verb && other.IsAvailableCommand() && !other.Parent().Hidden {
-			paths = append(paths, other.CommandPath())
-		}
-	}
-	for _, sub := range c.Commands() {
-		if sub.IsAvailableCommand() && slices.ContainsFunc(append([]string{sub.Name()}, sub.Aliases...), resembles(word)) {
-			paths = append(paths, sub.CommandPath())
-		}
-	}
-	return paths
-}
-
-// resembles returns a test for the names that begin with a word, or that a typo makes into it.
-func resembles(word string) func(name string) bool {
-	return func(name string) bool {
-		// Cobra exports its measure of distance only through commands.
-		probe := cobra.Command{SuggestionsMinimumDistance: min(len(name)/2, len(word)/2, 2)}
-		probe.AddCommand(&cobra.Command{Use: name, Run: func(*cobra.Command, []string) {}})
-		return word != "" && len(probe.SuggestionsFor(word)) > 0
-	}
-}
-
 func explainFlagError(c *cobra.Command, err error) error {
 	if args := c.Flags().Args(); namesNoSubcommand(c, args) && c.ValidateArgs(args) != nil {
 		return unknownCommand(c, args[0]) // the flag may belong to the command that was meant
@@ -103,26 +56,6 @@ func explainFlagError(c *cobra.Command, err error) error {
 		})
 	}
 	return usagef("%w (see `%s --help`)%s", err, c.CommandPath(), didYouMean(similar))
-}
-
-func didYouMean(choices []string) string {
-	switch len(choices) {
-	case 0:
-		return ""
-	case 1:
-		return "\nDid you mean `" + choices[0] + "`?"
-	}
-	return "\nDid you mean one of these?\n  " + strings.Join(choices, "\n  ")
-}
-
-// usualName returns the first of a word's synonyms, or the word.
-func usualName(word string) string {
-	for _, names := range synonyms {
-		if slices.Contains(names, word) {
-			return names[0]
-		}
-	}
-	return word
 }
 
 // suggestHelpTopics makes "help" respond to a mistaken command with suggestions.

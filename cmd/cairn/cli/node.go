@@ -37,10 +37,13 @@ func newZoneCommand(g *global) *cobra.Command {
 // group is a command that only has others below it.
 func group(name, short string) *cobra.Command {
 	return &cobra.Command{
-		Use: name, Short: short, Args: cobra.NoArgs,
+		Use: name, Short: short, Args: cobra.NoArgs, Annotations: map[string]string{"group": "true"},
 		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
 }
+
+// onlyGroups reports whether c only holds other commands.
+func onlyGroups(c *cobra.Command) bool { return c.Annotations["group"] != "" }
 
 func newNodeListCommand(g *global) *cobra.Command {
 	return &cobra.Command{

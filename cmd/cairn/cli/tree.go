@@ -18,6 +18,16 @@ var helpSections = []struct{ title, commands string }{
 	{"Kubernetes commands:", "csi operator"},
 }
 
+// helpSectionOf returns the index in helpSections of a top-level command, or -1.
+func helpSectionOf(name string) int {
+	for i, section := range helpSections {
+		if slices.Contains(strings.Fields(section.commands), name) {
+			return i
+		}
+	}
+	return -1
+}
+
 // synonyms are names of which a command accepts all, if it has one of them.
 var synonyms = [][]string{
 	{"create", "add"},
