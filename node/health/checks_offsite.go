@@ -117,7 +117,7 @@ func findOffsite(v *view) (found []Condition) {
 	}
 	if !s.KitShown && !s.Since.IsZero() {
 		add("offsite-kit-unsaved", Warning, "the off-site backup cannot be restored without its recovery kit, which nobody has saved",
-			"run `cairn offsite kit > kit.json`, and keep the file outside the cluster")
+			"run `(umask 077; cairn offsite kit > kit.json)`, and keep the file outside the cluster")
 	}
 	return found
 }

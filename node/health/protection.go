@@ -158,7 +158,7 @@ func findBackup(v *view) []Condition {
 	last := v.Facts.Cluster.GetBackup()
 	c := Condition{
 		Name: "no-recent-backup", Severity: Warning, Later: true, Affected: []string{}, Since: timeOfMs(last.GetTakenMs()),
-		Next: "set backup.target in the nodes' configuration, or run `cairn backup`; see docs/operate/backup.md",
+		Next: "set backup.target in the nodes' configuration, or run `cairn backup DIR`; see docs/operate/backup.md",
 	}
 	switch {
 	case last.GetError() != "":

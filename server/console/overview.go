@@ -130,14 +130,16 @@ func (v *visit) nodePage(n client.Node, age any) *ui.Page {
 	disks := ui.NewTable("The node has no disks. Add one with cairn disk add.", "Disk", "State", "Class", "Used", ">Shards", ">Damaged", "")
 	for _, d := range n.Disks {
 		var used, shards, damaged any = "Unknown", "Unknown", "Unknown"
-		if ui.UsageKnown(d) {
-			used = []any{ui.Bytes(d.Used) + " of " + ui.Bytes(d.Bytes), ui.Meter(fmt.Sprint("Use of disk ", d.ID), float64(d.Used), float64(d.Used+d.Free))}
-		}
 		if ui.UsageKnown(d) && n.Reachable {
+			used = []any{ui.Bytes(d.Used) + " of " + ui.Bytes(d.Bytes), ui.Meter(fmt.Sprint("Use of disk ", d.ID), float64(d.Used), float64(d.Used+d.Free))}
 			shards = ui.Count(d.Shards)
 			damaged = ui.Count(d.BadShards)
 		}
-		disks.Add([]any{fmt.Sprint("Disk ", d.ID), ui.Muted(d.Path)}, []any{badge(ui.DiskState(d)), ui.Muted(d.Reason)}, d.Class,
+		state := ui.DiskState(d)
+		if state == "healthy" && !n.Reachable {
+			state = "unknown"
+		}
+		disks.Add([]any{fmt.Sprint("Disk ", d.ID), ui.Muted(d.Path)}, []any{badge(state), ui.Muted(d.Reason)}, d.Class,
 			used, shards, damaged, buttons(fmt.Sprint("disk ", d.ID),
 				link("What if", href("/what-if", "without", ui.DiskName(d))), link("Drain", href("/operations", "drain", fmt.Sprint(d.ID)))))
 	}

@@ -27,7 +27,7 @@ func newOffsiteCommand(g *global) *cobra.Command {
 		Long: `With the setting offsite.target, the cluster copies all objects, volumes, filesystems,
 identities and keys to an S3 bucket or a directory every hour. Each copy is a point
 that can be restored. See docs/operate/disaster-recovery.md.`,
-		Example: "  cairn offsite kit > kit.json\n  cairn offsite run\n  cairn offsite list",
+		Example: "  (umask 077; cairn offsite kit > kit.json)\n  cairn offsite run\n  cairn offsite list",
 	}
 	c.AddCommand(
 		newOffsiteRunCommand(g), newOffsiteListCommand(g), newOffsiteShowCommand(g),
@@ -51,7 +51,7 @@ interrupted run keeps what it has sent. The command fails if the point has gaps.
 				return err
 			}
 			if s, err := api.Status(c.Context()); err == nil && s.Offsite != nil && !s.Offsite.KitShown {
-				fmt.Fprintln(g.err, "a restore needs the recovery kit: run `cairn offsite kit > kit.json`, and keep the file outside the cluster")
+				fmt.Fprintln(g.err, "a restore needs the recovery kit: run `(umask 077; cairn offsite kit > kit.json)`, and keep the file outside the cluster")
 			}
 			if err := g.result(p, describePoint(p)); err != nil || p.Complete {
 				return err

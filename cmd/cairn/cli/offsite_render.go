@@ -104,7 +104,7 @@ func printKit(w io.Writer, kit *client.OffsiteKit) {
 	kit.BackupKeys = nil
 	text, _ := json.MarshalIndent(kit, "  ", "  ") // it has only strings
 	fmt.Fprintf(w, "\nThe off-site backup cannot be restored without this recovery kit:\n\n  %s\n\n"+
-		"Save it with `cairn offsite kit > kit.json`, and keep that secret file outside the cluster.\n", text)
+		"Save it with `(umask 077; cairn offsite kit > kit.json)`, and keep that secret file outside the cluster.\n", text)
 }
 
 // watchRestore prints the progress and the result of a restore into dir.
