@@ -23,6 +23,8 @@ func (v *visit) adminAddress() string {
 
 var (
 	awsProgram = regexp.MustCompile(`(?m)^(if |\w+=\$\()?aws `)
+	// loadedValue matches an argument that the AWS CLI replaces with the contents of a file or, in version 1, a URL.
+	loadedValue = regexp.MustCompile(`(?m)^(if |\w+=\$\()?aws .*([ =]'?fileb?://| --(key|prefix)[ =]'?https?://)`)
 	// withoutAdmin matches the commands of Cairn that do not use the admin API. For some of them,
 	// --admin is the address to listen on.
 	withoutAdmin = regexp.MustCompile(`^cairn ((join|server|dev|login|config|umount|volume (unmap|mapped))( |$)|(offsite )?restore$|(mount|volume map) .* --server |[a-z ]*--help$)`)
@@ -68,6 +70,9 @@ func (v *visit) awsFlags(endpoint string) string {
 
 // Command implements [ui.Viewer].
 func (v *visit) Command(text string) string {
+	if loadedValue.MatchString(text) {
+		return ""
+	}
 	return when(v.operator || !needsOperator(text), v.pointed(text))
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/a-h/templ"
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/server/console/ui"
 )
 
@@ -28,6 +29,22 @@ func TestCommandsOnLoopbackNameTheNodeDirectory(t *testing.T) {
 	require.Contains(t, page, "<code>cairn fs delete f --admin '/srv/node a'</code>")
 	require.Contains(t, page, "On the node that serves this console")
 	require.NotContains(t, rendered(t, v, ui.Command("cairn join - --once")), "On the node")
+}
+
+func TestNoCommandMakesTheAWSCLILoadAName(t *testing.T) {
+	v := onLoopback()
+	for _, key := range []string{"file:///etc/passwd", "fileb://a b", "https://example.com/a"} {
+		require.Empty(t, v.Command(allOf("true", sh("aws s3api delete-object", flag("--key", key)))), key)
+	}
+	require.NotEmpty(t, v.Command(sh("aws s3api delete-object", flag("--key", "a/file://b"))))
+}
+
+func TestAnOutageIsNotRepeatedAsAdvice(t *testing.T) {
+	unreachable := client.Condition{Name: "node-unreachable", Severity: client.SeverityInfo, Affected: []string{"c1"}}
+	s := &client.Status{Conditions: []client.Condition{unreachable}}
+	require.Len(t, adviceOf(s), 1)
+	s.Problems = []client.Problem{{Condition: client.Condition{Name: "zone-down", Affected: []string{"c1", "c2"}}}}
+	require.Empty(t, adviceOf(s))
 }
 
 func TestCommandsInMessagesNameTheCluster(t *testing.T) {

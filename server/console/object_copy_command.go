@@ -2,6 +2,7 @@ package console
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
@@ -20,16 +21,16 @@ func (r *relocation) command() string {
 	var commands, probes []string
 	for _, e := range entries {
 		from, to := r.ends(e)
-		command := r.commandFor(from, to)
+		command, removal := r.commandsFor(from, to)
 		switch {
 		case command == "":
 			return ""
 		case e.isMarker(): // folders merge
-			command = allOf(ifAny([]string{to.probe()}, ":", command), r.removal(from))
+			command = allOf(ifAny([]string{to.probe()}, ":", command), removal)
 		case r.taken == "skip":
-			command = ifAny([]string{to.probe()}, sh("echo", "Skipped "+to.address()), allOf(command, r.removal(from)))
+			command = ifAny([]string{to.probe()}, sh("echo", "Skipped "+to.address()), allOf(command, removal))
 		default:
-			command = allOf(command, r.removal(from))
+			command = allOf(command, removal)
 			probes = append(probes, to.probe())
 		}
 		commands = append(commands, command)
@@ -66,17 +67,15 @@ func (r *relocation) fewEntries() (entries []entry) {
 	return entries
 }
 
-// commandFor returns the command that copies an object, or "" if there is none.
-func (r *relocation) commandFor(from, to object) string {
+// commandsFor returns the commands that copy an object and, for a move, delete it. Both fail if the
+// object has changed since. They are "" if there are none.
+func (r *relocation) commandsFor(from, to object) (copying, removal string) {
 	head, err := from.head()
-	if err != nil || r.move && locked(head) {
-		return ""
+	if err != nil || needsRestore(head) || r.move && locked(head) {
+		return "", ""
 	}
-	return from.copyCommand(to, head, r.taken == "replace")
-}
-
-func (r *relocation) removal(from object) string {
-	return when(r.move, sh("aws s3api delete-object", from.flags()))
+	removal = sh("aws s3api delete-object", from.flags(), flag("--if-match", aws.ToString(head.ETag)))
+	return from.copyCommand(to, head, r.taken == "replace"), when(r.move, removal)
 }
 
 // probe is a command that succeeds if the object exists.
@@ -87,13 +86,16 @@ func (o object) copyCommand(to object, head *s3.HeadObjectOutput, replace bool) 
 	if aws.ToInt64(head.ContentLength) > maxCopy {
 		return ""
 	}
+	if strings.Contains(o.key, "?versionId=") { // the AWS CLI would copy a version of another key
+		return ""
+	}
 	return sh("aws s3api copy-object", to.flags(), "--copy-source", o.bucket+"/"+o.key+when(o.version != "", "?versionId="+o.version),
-		flag("--if-none-match", when(!replace, "*")), flag("--storage-class", head.StorageClass),
+		flag("--copy-source-if-match", aws.ToString(head.ETag)), flag("--if-none-match", when(!replace, "*")), flag("--storage-class", head.StorageClass),
 		flag("--server-side-encryption", when(head.SSEKMSKeyId != nil, head.ServerSideEncryption)), flag("--ssekms-key-id", aws.ToString(head.SSEKMSKeyId)),
 		flag("--website-redirect-location", aws.ToString(head.WebsiteRedirectLocation)))
 }
 
 // caveat says how the command differs from the button.
 func (r *relocation) caveat() string {
-	return when(slices.ContainsFunc(r.selected.names, isFolder), "The commands name the objects that the folders have now.")
+	return when(slices.ContainsFunc(r.selected.names, isFolder), "The commands name the objects that the folders have now, and fail at one that has changed.")
 }

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/cairn-storage/cairn/client"
@@ -10,7 +11,10 @@ import (
 // adviceOf returns the conditions that are only worth knowing.
 func adviceOf(s *client.Status) (advice []client.Problem) {
 	for _, c := range s.Conditions {
-		if c.Severity == client.SeverityInfo {
+		told := c.Name == "node-unreachable" && slices.ContainsFunc(s.Problems, func(p client.Problem) bool {
+			return slices.Contains(p.Affected, c.Affected[0])
+		})
+		if c.Severity == client.SeverityInfo && !told {
 			advice = append(advice, client.Problem{Condition: c})
 		}
 	}

@@ -63,6 +63,21 @@ func TestCommandsRejectWhatButtonsReject(t *testing.T) {
 	})
 }
 
+func TestMoveCommandLosesNoWrite(t *testing.T) {
+	c := start(t, oneNode...)
+	b := c.root.newBucket(t, "busy")
+	shell := c.shellFor(rootKey)
+	b.write(t, "a", "old")
+	copying, removal, _ := strings.Cut(b.preview(t, b.on("move", "", "a"), "to", "to").Command, " &&\n")
+	shell(t, copying)
+	b.write(t, "a", "new")
+	shell(t, failing(removal))
+	require.Equal(t, map[string]string{"a": "new", "to/a": "old"}, b.files(t, ""))
+
+	b.write(t, "a?versionId=null", "other")
+	require.Empty(t, b.preview(t, b.on("move", "", "a?versionId=null"), "to", "to").Command)
+}
+
 func TestCommandsOnFolders(t *testing.T) {
 	c := start(t, oneNode...)
 	b := c.root.newBucket(t, "plain")
