@@ -102,8 +102,9 @@ func findUnusedArchive(v *view) []Condition {
 
 // findNoZoneTolerance tells people whose cluster cannot survive a zone at its best.
 func findNoZoneTolerance(v *view) []Condition {
+	lost := v.outlook.unplacedShards() // the promise leaves them out
 	for _, p := range v.Data.Policies {
-		if p.Class != "standard" || p.State != placement.StateOpen.String() || p.promise.Zones() > 0 {
+		if p.Class != "standard" || p.State != placement.StateOpen.String() || p.promise.Zones() > 0 || lost[p.id()] > 0 {
 			continue
 		}
 		return []Condition{{
@@ -128,6 +129,9 @@ func findRepairs(v *view) []Condition {
 		Name: "repairing", Severity: Info, Affected: []string{},
 		What: fmt.Sprintf("%d of %d placement groups are in place; %s moving, %d waiting for a disk", r.GroupsDone, r.GroupsTotal, counted(r.SlotsMoving, "shard"), r.SlotsLost),
 		Next: "wait; `cairn status` shows the progress",
+	}
+	if r.SlotsMoving == 0 {
+		c.Next = "if nothing moves, no other disk can take the shards: bring their disks back, or add nodes or disks"
 	}
 	for _, f := range r.Backfills {
 		if f.Blocker != "" {

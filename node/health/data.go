@@ -140,7 +140,8 @@ func (f *Facts) repairs() Repairs {
 		}
 	}
 	r.Pace, r.Blockers = f.Pace(r.SlotsLost, toBegin), f.repairWaits(r)
-	if len(r.Backfills) > 0 && !slices.ContainsFunc(r.Backfills, func(b Fill) bool { return b.Blocker == "" }) {
+	blocked := len(r.Backfills) > 0 && !slices.ContainsFunc(r.Backfills, func(b Fill) bool { return b.Blocker == "" })
+	if blocked || r.SlotsMoving == 0 {
 		r.Pace.Remaining = nil // earlier rates say nothing about how long a repair is held up
 	}
 	if told := f.Reencoding(); told != nil && r.SlotsMoving == 0 {

@@ -5,12 +5,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
 	"github.com/cairn-storage/cairn/node/data"
+	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -41,11 +43,13 @@ func TestZoneIsNamedBeforeItIsDeclaredDown(t *testing.T) {
 	} {
 		f := sixNodes(t)
 		for _, id := range silent {
+			f.Liveness[id] = NodeLive{State: root.Up, Since: f.Now.Add(-time.Hour)}
 			f.Reports[id] = &Report{Err: errors.New("refused")}
 		}
 		s := Compute(f)
 		assert.Contains(t, s.Headline, want)
 		assert.Contains(t, s.Problems[0].Next, "has just stopped")
+		assert.Nil(t, s.Problems[0].Since)
 	}
 }
 
@@ -54,6 +58,8 @@ func TestRepairThatAnOutageHoldsUpIsItsConsequence(t *testing.T) {
 	takeDown(f, 5, 6)
 	pg := groupFor(f, store.ClassStandard, store.MaxBlob)
 	f.Disks[5].Admin = uint32(placement.DiskOut)
+	pg.Prev = make([]placement.DiskID, len(pg.Holders))
+	pg.Prev[0] = 6
 	waits := store.Errorf(store.KindUnavailable, "fill slot", "call node 6: connection refused").Error()
 	f.Reports[1].Fills = []*pb.FillReport{{Pg: uint32(pg.ID), Disk: 1, Waits: waits}}
 	f.Reports[1].Pace = &pb.PaceReport{Slots: 1}
@@ -67,6 +73,20 @@ func TestRepairThatAnOutageHoldsUpIsItsConsequence(t *testing.T) {
 
 	f.Reports[1].Fills[0].Waits = ""
 	require.NotNil(t, Compute(f).Repairs.Pace.Remaining)
+}
+
+func TestZoneThatIsMarkedOutAndCannotBeRebuilt(t *testing.T) {
+	f := sixNodes(t)
+	takeDown(f, 5, 6)
+	f.Disks[4].Admin = uint32(placement.DiskOut)
+	f.Disks[5].Admin = uint32(placement.DiskOut)
+	f.Reports[1].Pace = &pb.PaceReport{Slots: 1}
+	s := Compute(f)
+	require.NotZero(t, s.Repairs.SlotsLost)
+	require.Nil(t, s.Repairs.Pace.Remaining)
+	for _, c := range s.Conditions {
+		require.NotContains(t, c.What, "even when the cluster is healthy")
+	}
 }
 
 func TestSeparateCausesAreSeparateProblems(t *testing.T) {
