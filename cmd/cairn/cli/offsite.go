@@ -22,13 +22,11 @@ import (
 )
 
 func newOffsiteCommand(g *global) *cobra.Command {
-	c := &cobra.Command{
-		Use: "offsite", Short: "Back up the whole cluster elsewhere, and restore it or a part of it",
-		Long: `With the setting offsite.target, the cluster copies all objects, volumes, filesystems,
+	c := group("offsite", "Back up the whole cluster elsewhere, and restore it or a part of it")
+	c.Long = `With the setting offsite.target, the cluster copies all objects, volumes, filesystems,
 identities and keys to an S3 bucket or a directory every hour. Each copy is a point
-that can be restored. See docs/operate/disaster-recovery.md.`,
-		Example: "  (umask 077; cairn offsite kit > kit.json)\n  cairn offsite run\n  cairn offsite list",
-	}
+that can be restored. See docs/operate/disaster-recovery.md.`
+	c.Example = "  (umask 077; cairn offsite kit > kit.json)\n  cairn offsite run\n  cairn offsite list"
 	c.AddCommand(
 		newOffsiteRunCommand(g), newOffsiteListCommand(g), newOffsiteShowCommand(g),
 		newOffsiteVerifyCommand(g), newOffsiteKitCommand(g), newOffsiteRestoreCommand(g), newOffsiteForgetCommand(g),

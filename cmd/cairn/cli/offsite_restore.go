@@ -23,10 +23,8 @@ import (
 )
 
 func newOffsiteRestoreCommand(g *global) *cobra.Command {
-	c := &cobra.Command{
-		Use: "restore", Short: "Restore a whole cluster, or one bucket, volume or filesystem",
-		Example: "  cairn offsite restore cluster --kit kit.json --config /etc/cairn/node.yaml\n  cairn offsite restore bucket photos photos-tuesday --point 20270105-090000-000",
-	}
+	c := group("restore", "Restore a whole cluster, or one bucket, volume or filesystem")
+	c.Example = "  cairn offsite restore cluster --kit kit.json --config /etc/cairn/node.yaml\n  cairn offsite restore bucket photos photos-tuesday --point 20270105-090000-000"
 	c.AddCommand(
 		newRestoreClusterCommand(g), newRestoreDevCommand(g),
 		restoreOne(g, "bucket", "/", &cobra.Command{

@@ -31,6 +31,7 @@ var guesses = map[string]string{
 	"cairn context create":    "cairn login",
 	"cairn fs trash empty":    "cairn fs trash NAME --empty",
 	"cairn fs trash restore":  "cairn fs restore",
+	"cairn iam users":         "aws iam list-users",
 	"cairn node token delete": "cairn node token revoke",
 }
 

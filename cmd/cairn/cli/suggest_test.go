@@ -33,6 +33,9 @@ func TestFailedCommandsSuggestOthers(t *testing.T) {
 		{"backup create dir", "cairn backup DIR", exitUsage},
 		{"node token create", "cairn node token", exitUsage},
 		{"node token rm x", "cairn node token revoke", exitUsage},
+		{"offsite verfy", "cairn offsite verify", exitUsage},
+		{"offsite restore volme db new", "cairn offsite restore volume", exitUsage},
+		{"iam users", "aws iam list-users", exitUsage},
 		{"jobs list", "cairn jobs", exitUsage},
 		{"audit ls", "cairn audit", exitUsage},
 		{"fs trash ls home", "cairn fs trash NAME", exitUsage},
@@ -58,6 +61,13 @@ func TestFailedCommandsSuggestOthers(t *testing.T) {
 func TestEverydayCommandsAreSuggestedFirst(t *testing.T) {
 	_, messages := runAgainst(t, http.StatusOK, "{}", "ls")
 	assert.Contains(t, messages, "these?\n  cairn bucket list\n  cairn fs list\n  cairn volume list\n")
+}
+
+// Cobra prints the help of a command without a function, and succeeds, whatever follows it.
+func TestNoGroupAcceptsAnUnknownVerb(t *testing.T) {
+	for _, c := range allCommands(newRootCommand(&global{}))[1:] {
+		assert.True(t, c.Runnable() || !c.HasSubCommands(), c.CommandPath())
+	}
 }
 
 func TestANameMayResembleAVerb(t *testing.T) {
