@@ -88,8 +88,8 @@ func restoreVersion(v *visit) (*action, error) {
 		title: "Restore the version", back: o.at("").back(),
 		intro: ui.P("A copy of the version from ", head.LastModified, " becomes the current one. All other versions stay."),
 		plan: fixed(step{
-			command: o.copyCommand(o.at(""), head, true),
-			done:    "Restored the version " + o.version + ".",
+			command: when(o.checkKeepsOtherVersions() == nil, o.copyCommand(o.at(""), head, true)),
+			done:    "Restored the version " + o.version + ".", check: o.checkKeepsOtherVersions,
 			timeout: bulkTime, run: func() error { return failure(o.copyTo(o.at(""), head, true)) },
 		}),
 	}, nil

@@ -64,6 +64,11 @@ func (r *relocation) check(e entry) error {
 	case len(found) > 0 && r.taken == "stop":
 		return exists(to.address())
 	}
+	if r.source.Suspended || r.destination.Suspended {
+		if err := r.checkKeepsVersions(from, to); err != nil {
+			return err
+		}
+	}
 	r.count(e, found)
 	return r.checkCopy(from, head, len(tags) > 0)
 }

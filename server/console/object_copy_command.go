@@ -68,10 +68,10 @@ func (r *relocation) fewEntries() (entries []entry) {
 }
 
 // commandsFor returns the commands that copy an object and, for a move, delete it. Both fail if the
-// object has changed since. They are "" if there are none.
+// object's content has changed since. They are "" if there are none.
 func (r *relocation) commandsFor(from, to object) (copying, removal string) {
 	head, err := from.head()
-	if err != nil || needsRestore(head) || r.move && locked(head) {
+	if err != nil || needsRestore(head) || r.move && locked(head) || r.checkKeepsVersions(from, to) != nil {
 		return "", ""
 	}
 	removal = sh("aws s3api delete-object", from.flags(), flag("--if-match", aws.ToString(head.ETag)))
@@ -97,5 +97,5 @@ func (o object) copyCommand(to object, head *s3.HeadObjectOutput, replace bool) 
 
 // caveat says how the command differs from the button.
 func (r *relocation) caveat() string {
-	return when(slices.ContainsFunc(r.selected.names, isFolder), "The commands name the objects that the folders have now, and fail at one that has changed.")
+	return when(slices.ContainsFunc(r.selected.names, isFolder), "The commands name the objects that the folders have now, and fail at one whose content has changed.")
 }

@@ -33,6 +33,7 @@ func NewInspector(s store.Store, accounts *iam.Service, files *catalog.Catalog) 
 type Bucket struct {
 	Owner      string
 	Versioned  bool // now or earlier
+	Suspended  bool // of versioning
 	Lockable   bool
 	Filesystem string // the ID, if the bucket is an exposed directory
 
@@ -50,7 +51,11 @@ func (i *Inspector) Bucket(ctx context.Context, name string) (Bucket, error) {
 		return Bucket{}, err
 	}
 	if !b.Has(bucket.FieldDirectory) {
-		return Bucket{Owner: b.Owner, Versioned: b.Has(bucket.FieldVersioning), Lockable: b.Has(bucket.FieldLock), ns: b.NS()}, nil
+		versioning, err := bucket.Versioning.Of(b)
+		return Bucket{
+			Owner: b.Owner, Versioned: b.Has(bucket.FieldVersioning), Suspended: versioning != nil && versioning.Status != bucket.Enabled,
+			Lockable: b.Has(bucket.FieldLock), ns: b.NS(),
+		}, err
 	}
 	d, err := filebucket.Decode(b.Doc(bucket.FieldDirectory))
 	if err != nil {
@@ -66,6 +71,23 @@ func (i *Inspector) Tagged(ctx context.Context, b Bucket, key string) (bool, err
 	}
 	record, err := i.meter.Objects.Head(ctx, b.ns, key)
 	return err == nil && len(record.Tags) > 0, err
+}
+
+// NullVersion reports whether a key has a version with the ID null, other than a delete marker, and
+// whether that is the current one.
+func (i *Inspector) NullVersion(ctx context.Context, b Bucket, key string) (exists, current bool, _ error) {
+	_, err := i.meter.Objects.Get(ctx, b.ns, key, objects.Window{Of: objects.NullVersion})
+	if store.Is(err, store.KindNotFound) {
+		return false, false, nil
+	}
+	if err != nil {
+		return false, false, err
+	}
+	record, err := i.meter.Objects.Head(ctx, b.ns, key)
+	if store.Is(err, store.KindNotFound) {
+		return true, false, nil
+	}
+	return true, err == nil && !record.Versioned, err
 }
 
 // Room is how much more the quotas admit.

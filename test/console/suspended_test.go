@@ -1,0 +1,42 @@
+package console
+
+import (
+	"net/url"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+	"github.com/stretchr/testify/require"
+)
+
+func TestSuspendedVersioningLosesNoVersion(t *testing.T) {
+	c := start(t, oneNode...)
+	b := c.root.newBucket(t, "paused")
+	name := new("paused")
+	versioning := func(status types.BucketVersioningStatus) {
+		request := &s3.PutBucketVersioningInput{Bucket: name, VersioningConfiguration: &types.VersioningConfiguration{Status: status}}
+		require.NoError(t, failure(c.sdk().PutBucketVersioning(t.Context(), request)))
+	}
+	b.fill(t, "", map[string]string{"source": "null", "to/deleted": "null"})
+	versioning(types.BucketVersioningStatusEnabled)
+	b.fill(t, "", map[string]string{"source": "1", "deleted": "1", "restored": "1"})
+	require.NoError(t, failure(c.sdk().DeleteObject(t.Context(), &s3.DeleteObjectInput{Bucket: name, Key: new("to/deleted")})))
+	first, err := c.sdk().HeadObject(t.Context(), &s3.HeadObjectInput{Bucket: name, Key: new("restored")})
+	require.NoError(t, err)
+	versioning(types.BucketVersioningStatusSuspended)
+	b.fill(t, "", map[string]string{"restored": "only copy", "plain": "null"})
+
+	const refusal = "is suspended, so this would destroy"
+	for _, path := range []string{b.on("move", "", "source"), b.on("move", "", "deleted"), b.on("copy", "", "deleted")} {
+		require.Empty(t, b.preview(t, path, "to", "to").Command)
+		b.refuses(t, refusal, path, "to", "to")
+	}
+	restore := b.path + "/object/restore?key=restored&version=" + url.QueryEscape(*first.VersionId)
+	require.Empty(t, b.preview(t, restore).Command)
+	b.refuses(t, refusal, restore)
+
+	b.act(t, b.on("move", "", "plain"), "to", "to")
+	b.act(t, b.on("copy", "", "source"), "to", "to")
+	versioning(types.BucketVersioningStatusEnabled)
+	b.act(t, restore)
+}
