@@ -50,7 +50,7 @@ func (r *devRun) print(g *global) error {
 	if r.AccessKey != "" {
 		fmt.Fprintf(&b, "\nAccess key of the root account (shown only at the first start):\n\n  access key id      %s\n  secret access key  %s\n", r.AccessKey, r.Secret)
 	}
-	fmt.Fprintf(&b, "\nIn another shell:\n\n%s\nCtrl-C stops the cluster and keeps its data. `cairn status` shows its health.\n", r.paste())
+	fmt.Fprintf(&b, "\nIn another shell:\n\n%s\nCtrl-C stops the cluster and keeps its data. `%s` shows its health.\n", r.paste(), r.command("status"))
 	return writeEither(g, r, b.String())
 }
 
@@ -71,7 +71,31 @@ func (r *devRun) nfs() string {
 	if r.NFS == "" {
 		return "off"
 	}
-	return export.MountCommand(r.NFS, "NAME") + "  (after `cairn fs nfs create`)"
+	return export.MountCommand(r.NFS, "NAME") + "  (after `" + programName(os.Args[0]) + " fs nfs create`)"
+}
+
+// command returns a command for this cluster that works in another shell in this directory.
+func (r *devRun) command(args string) string {
+	line := programName(os.Args[0]) + " " + args
+	if sameFile(r.Dir, defaultDir) {
+		return line
+	}
+	return line + " --admin " + shellQuote(r.Dir)
+}
+
+// programName returns "cairn" if the shell finds the program by that name, and otherwise its path.
+func programName(path string) string {
+	found, err := exec.LookPath("cairn")
+	if err == nil && sameFile(found, path) {
+		return "cairn"
+	}
+	return shellQuote(path)
+}
+
+func sameFile(a, b string) bool {
+	x, errA := os.Stat(a)
+	y, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(x, y)
 }
 
 func (r *devRun) credentials() string { return filepath.Join(r.Dir, server.CredentialsFile) }
