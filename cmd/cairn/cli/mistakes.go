@@ -63,13 +63,14 @@ func suggestHelpTopics(root *cobra.Command) {
 	root.InitDefaultHelpCmd()
 	help, _, _ := root.Find([]string{"help"})
 	show := help.Run
-	help.Run = func(c *cobra.Command, args []string) {
+	help.Run = nil
+	help.RunE = func(c *cobra.Command, args []string) error {
 		topic, rest, err := root.Find(args)
 		if err == nil && namesNoSubcommand(topic, rest) {
-			c.PrintErrln("cairn:", unknownCommand(topic, rest[0]))
-			return
+			return unknownCommand(topic, rest[0])
 		}
 		show(c, args)
+		return nil
 	}
 }
 

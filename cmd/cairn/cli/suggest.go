@@ -27,6 +27,8 @@ var guesses = map[string]string{
 	"cairn disk drain":  "cairn apply --drain DISK",
 
 	"cairn backup create":     "cairn backup DIR",
+	"cairn backup list":       "cairn offsite list",
+	"cairn backup show":       "cairn backup verify",
 	"cairn backup restore":    "cairn restore",
 	"cairn context create":    "cairn login",
 	"cairn fs trash empty":    "cairn fs trash NAME --empty",
@@ -100,6 +102,9 @@ func commandsForArgument(c *cobra.Command, code int) []string {
 		if meant := insteadOfVerb(c, usualName(args[0])); meant != "" {
 			return []string{meant}
 		}
+	}
+	if meant := guesses[c.CommandPath()+" "+usualName(args[0])]; meant != "" { // as in "cairn backup list"
+		return []string{meant}
 	}
 	if sub, _, _ := c.Find(args[:1]); sub != c { // see preferNameToVerb
 		return nil
