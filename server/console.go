@@ -19,7 +19,8 @@ func (s *Server) newConsole() (*console.Console, error) {
 	}
 	cfg := console.Config{
 		Dir: dir, IAM: s.iam, ClusterKey: s.node.SigningKey(), Region: set.Region, Proxies: s.proxies, Dev: s.cfg.Dev != nil, Logger: s.cfg.Logger,
-		URL: strings.TrimSuffix(set.Console.URL, "/"), S3URL: strings.TrimSuffix(set.Console.S3URL, "/"),
+		ClusterID: s.node.ClusterID(),
+		URL:       strings.TrimSuffix(set.Console.URL, "/"), S3URL: strings.TrimSuffix(set.Console.S3URL, "/"),
 	}
 	if o := set.Console; o.Issuer != "" {
 		cfg.OIDC = &console.OIDC{

@@ -67,9 +67,11 @@ func (o *Daemon) openVolume(ctx context.Context, state *Record, log *slog.Logger
 			cert.UseLogin = true
 			cert.Endpoints = state.Endpoints
 			secure = true
-		case kindOf(err) != store.KindNotFound && hasEndpoint(ctx):
+		case kindOf(err) != store.KindNotFound && !o.OnlyAdmin && hasEndpoint(ctx):
 			secure = true
 		case len(state.Nodes) > 0 && kindOf(err) == store.KindUnavailable: // the other nodes may be up
+		case o.OnlyAdmin:
+			return nil, err
 		default:
 			return nil, fmt.Errorf("%w; without the admin API, use --server or set AWS_ENDPOINT_URL", err)
 		}

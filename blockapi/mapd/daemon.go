@@ -26,6 +26,9 @@ type Daemon struct {
 	Server, Profile, Certificates, Driver string
 	Nodes                                 []string
 	ReadOnly, Foreground, Wait            bool
+	// OnlyAdmin keeps the endpoint of the AWS settings, which may be another cluster's, from
+	// standing in for the admin API.
+	OnlyAdmin bool
 
 	// Args make another process of this binary call Run with the same description.
 	Args           []string

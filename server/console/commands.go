@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -9,7 +10,13 @@ import (
 	"github.com/cairn-storage/cairn/internal/forwarded"
 )
 
-// adminAddress returns the value of --admin. Without TLS the browser is on the node or in a tunnel to
+// adminFlag returns the value of --admin. It has the cluster's ID, because a directory, a loopback
+// address or a short host name can mean another cluster wherever the command is pasted.
+func (v *visit) adminFlag() string {
+	return fmt.Sprintf("%.4x@%s", v.console.cfg.ClusterID, v.adminAddress())
+}
+
+// adminAddress returns where commands find the admin API. Without TLS the browser is on the node or in a tunnel to
 // it. Commands there need the node's token, which they read only if they are given its directory.
 func (v *visit) adminAddress() string {
 	switch {
@@ -57,7 +64,7 @@ func (v *visit) pointed(text string) string {
 			lines[i] = program + v.awsFlags(v.s3Endpoint()) + " " + line[len(program):]
 		case usesAdminAPI(line):
 			command, chained := strings.CutSuffix(line, " &&")
-			lines[i] = sh(command, "--admin", v.adminAddress()) + when(chained, " &&") // also valid after a redirection
+			lines[i] = sh(command, "--admin", v.adminFlag()) + when(chained, " &&") // also valid after a redirection
 		}
 	}
 	whole := strings.Join(lines, "\n")

@@ -20,6 +20,7 @@ import (
 type Config struct {
 	IAM        *iam.Service
 	ClusterKey [32]byte
+	ClusterID  []byte
 	Region     string
 	Dir        string // the node's directory, as an absolute path
 	URL, S3URL string // the public addresses; empty: those of this node

@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"syscall"
 	"testing"
 	"time"
@@ -44,7 +45,11 @@ func TestAServersCommandsLeaveOtherClustersAlone(t *testing.T) {
 	own.act(t, "/new/account", "name", "acme")
 
 	shell := other.shellFor(rootKey) // its CAIRN_ADMIN names the other cluster
-	shell(t, own.preview(t, "/accounts/acme/delete").Command)
+	command := own.preview(t, "/accounts/acme/delete").Command
+	onOtherHost := regexp.MustCompile(`@/.*/node a`).ReplaceAllLiteralString(command, "@"+other.Admin) // where the path leads to the other cluster
+	require.NotEqual(t, command, onOtherHost)
+	shell(t, onOtherHost+" 2>&1 | grep 'this command is for cluster'")
+	shell(t, command)
 	require.Contains(t, other.root.see(t, "/accounts").text(), "acme")
 	require.NotContains(t, own.see(t, "/accounts").text(), "acme")
 }

@@ -40,7 +40,7 @@ credentials file in the cluster's directory.`,
 				return usagef("--rounds and --clients must be at least 1, --keys at least 1000, and no value may be negative")
 			}
 			api, err := g.client()
-			if err != nil && (endpoint == "" && os.Getenv("AWS_ENDPOINT_URL") == "" || g.admin != "") {
+			if err != nil && (endpoint == "" && os.Getenv("AWS_ENDPOINT_URL") == "" || g.admin != "" || g.wantedID() != "") {
 				return err
 			} else if err != nil {
 				api = &cluster{} // another store needs no cluster

@@ -40,9 +40,11 @@ func (g *global) locate(cs *contexts) (at, how string) {
 	_, noNode := os.Stat(filepath.Join(packageDir, "node.json"))
 	switch env := os.Getenv("CAIRN_ADMIN"); {
 	case g.admin != "":
-		return g.admin, "--admin"
+		_, at = splitClusterID(g.admin, cs)
+		return at, "--admin"
 	case env != "":
-		return env, "CAIRN_ADMIN"
+		_, at = splitClusterID(env, cs)
+		return at, "CAIRN_ADMIN"
 	case noDev == nil:
 	case cs.Current != "":
 		return cs.Current, "the context " + cs.Current
@@ -52,8 +54,8 @@ func (g *global) locate(cs *contexts) (at, how string) {
 	return defaultDir, defaultDir
 }
 
-// client finds the cluster; see [global.locate].
-func (g *global) client() (*cluster, error) {
+// uncheckedClient finds the cluster; see [global.locate].
+func (g *global) uncheckedClient() (*cluster, error) {
 	cs, err := loadContexts()
 	if err != nil {
 		return nil, err

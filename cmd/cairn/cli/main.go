@@ -25,7 +25,8 @@ type global struct {
 	args        []string // of the command line
 	json        bool
 	admin       string
-	adminSource string // where the admin address came from, once a command has looked it up
+	adminSource string          // where the admin address came from, once a command has looked it up
+	interrupted context.Context // ends at a signal; may be nil
 }
 
 // Main runs the command line and returns the exit code.
@@ -34,7 +35,7 @@ func Main(args []string, in io.Reader, out, errw io.Writer) int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop) // a second signal ends the process at once
-	g := &global{streams: streams{in, out, errw}, args: args}
+	g := &global{streams: streams{in, out, errw}, args: args, interrupted: ctx}
 	root := newRootCommand(g)
 	preferNameToVerb(root, args)
 	suggestHelpTopics(root)
@@ -76,7 +77,7 @@ Start with "cairn dev", which runs six nodes in three zones in one process.`,
 	}
 	root.CompletionOptions.HiddenDefaultCmd = false
 	root.PersistentFlags().BoolVar(&g.json, "json", false, "print the result as JSON")
-	root.PersistentFlags().StringVar(&g.admin, "admin", "", "address of the admin API, a saved context, or a running node's directory (default $CAIRN_ADMIN, ./cairn-data, the current context, /var/lib/cairn)")
+	root.PersistentFlags().StringVar(&g.admin, "admin", "", "address of the admin API, a saved context, or a running node's directory; ID@ before it checks the cluster's ID (default $CAIRN_ADMIN, ./cairn-data, the current context, /var/lib/cairn)")
 	root.AddCommand(
 		newDevCommand(g), newServerCommand(g), newJoinCommand(g), newConfigCommand(g),
 		newStatusCommand(g), newDoctorCommand(g), newScrubCommand(g), newPlanCommand(g), newApplyCommand(g), newDurabilityCommand(g), newSimulateCommand(g),

@@ -55,7 +55,8 @@ To map a volume at boot, use the systemd unit cairn-volume@VOLUME.service.`,
 			if err := checkNotOfDriver("map", o.Name); err != nil {
 				return err
 			}
-			if saved, _ := g.savedLogin(); saved != nil { // a worker reports the error
+			o.OnlyAdmin = g.wantedID() != ""
+			if saved, _ := g.savedLogin(); saved != nil && !o.OnlyAdmin { // a worker reports the error
 				_ = os.Setenv("CAIRN_ADMIN", saved.Name) // `cairn context use` must not move the mapping
 			}
 			return o.Run(c.Context())
