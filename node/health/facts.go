@@ -84,17 +84,22 @@ func Collect(ctx context.Context, f fabric.Fabric, c *root.Client) *Facts {
 	}
 	facts.Offsite = offsiteOf(view, facts.Now)
 	facts.LiveAge = live.Age(time.Now())
+	records := map[placement.NodeID]root.NodeRecord{}
 	for _, n := range facts.Nodes {
-		id := placement.NodeID(n.Id)
-		state, since := live.Node(id)
-		facts.Liveness[id] = NodeLive{State: state, Since: since}
+		records[placement.NodeID(n.Id)] = live.LastKnown(placement.NodeID(n.Id))
 	}
 	for _, d := range facts.Disks {
-		if b := live.Disk(placement.DiskID(d.Id)); b != nil {
+		if b := records[placement.NodeID(d.Node)].Disk(placement.DiskID(d.Id)); b != nil {
 			facts.Beats[placement.DiskID(d.Id)] = b
 		}
 	}
 	facts.Reports = ask(ctx, f, facts.Nodes)
+	for id, r := range records {
+		if !r.Heard && facts.answers(id) {
+			r.State = root.Unknown // it may have joined a moment ago
+		}
+		facts.Liveness[id] = NodeLive{State: r.State, Since: r.Since}
+	}
 	facts.Rooms = space.Ask(ctx, f, facts.answering())
 	own := facts.Reports[facts.Asked]
 	if own == nil { // the node does not have the map yet

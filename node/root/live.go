@@ -18,6 +18,8 @@ type Live struct {
 	reply *pb.HeartbeatReply
 	nodes map[placement.NodeID]*pb.NodeLiveness
 	disks map[placement.DiskID]*pb.DiskBeat
+
+	records map[placement.NodeID]NodeRecord // outlast a change of leader
 }
 
 // Set takes over a new picture.
@@ -33,6 +35,7 @@ func (l *Live) Set(r *pb.HeartbeatReply, now time.Time) {
 	for _, d := range r.Disks {
 		l.disks[placement.DiskID(d.Disk)] = d
 	}
+	l.recordLocked()
 }
 
 // Node returns the state of a node and since when it is in it. A node that the

@@ -15,11 +15,19 @@ func (l *Live) Presumed(id placement.NodeID) Liveness {
 	if state != Unknown || since.IsZero() {
 		return state
 	}
-	switch silent := clustertime.Since(since) - age; {
+	if missed := stateAfter(clustertime.Since(since) - age); missed != Up {
+		return missed
+	}
+	return Unknown
+}
+
+// stateAfter returns the state of a node that has been silent for some time.
+func stateAfter(silent time.Duration) Liveness {
+	switch {
 	case silent >= downAfter:
 		return Down
 	case silent >= suspectAfter:
 		return Suspect
 	}
-	return Unknown
+	return Up
 }

@@ -1,0 +1,55 @@
+package root
+
+import (
+	"time"
+
+	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
+)
+
+// NodeRecord is what the current leader, or else an earlier one, last reported about a node.
+type NodeRecord struct {
+	State Liveness
+	Since time.Time // when the state was entered; zero if that is not known
+	Heard bool      // some leader has reported the node
+
+	disks map[placement.DiskID]*pb.DiskBeat // of the last picture that had the node
+}
+
+// Disk returns the last report on one of the node's disks, or nil.
+func (r NodeRecord) Disk(id placement.DiskID) *pb.DiskBeat { return r.disks[id] }
+
+// LastKnown describes a node for the status. A new leader starts without heartbeats, so a node keeps
+// its earlier state until that leader hears it, or has missed it for the usual periods.
+func (l *Live) LastKnown(id placement.NodeID) NodeRecord {
+	l.mu.RLock()
+	record, heard := l.records[id]
+	l.mu.RUnlock()
+	if heard {
+		return record
+	}
+	state, since := l.Node(id)
+	if l.Presumed(id) == Down {
+		state = Down
+	}
+	return NodeRecord{State: state, Since: since}
+}
+
+// recordLocked updates the records from a new picture.
+func (l *Live) recordLocked() {
+	if l.records == nil {
+		l.records = map[placement.NodeID]NodeRecord{}
+	}
+	for id, n := range l.nodes {
+		l.records[id] = NodeRecord{State: Liveness(n.State), Since: time.UnixMilli(n.SinceMs), Heard: true, disks: l.disks}
+	}
+	missed := stateAfter(clustertime.Since(time.UnixMilli(l.reply.BeganMs)))
+	for id, record := range l.records {
+		if l.nodes[id] == nil && record.State < missed {
+			record.State = missed
+			record.Since = clustertime.Now()
+			l.records[id] = record
+		}
+	}
+}
