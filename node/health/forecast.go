@@ -44,13 +44,16 @@ func (v *view) forecast(reads service) (phrases []string) {
 	}
 	m := v.Data.margin.And(v.Metadata.reads)
 	readable := failuresWithin(m)
+	atBest := v.outlook.marginOfKnownDamage().And(v.Metadata.reads)
 	switch {
+	case m.After[0] <= 0 && atBest.After[0] > 0:
+		return []string{fmt.Sprintf("it is not known yet whether all data stays readable if %s fails", v.another("disk or node"))}
 	case m.Disks <= 0:
 		phrases = []string{fmt.Sprintf("if %s fails, data may become unreadable", v.another("disk or node"))}
 	case v.Verdict == Unavailable:
 		return nil
 	case len(readable) > 0:
-		phrases = v.forecastNodes(readable)
+		phrases = v.forecastNodes(readable, atBest)
 	default:
 		phrases = []string{fmt.Sprintf("data survives the loss of %s, but not of a node", counted(m.Disks, "disk"))}
 		if writeClause(v.Status, m) != "" {
@@ -65,7 +68,7 @@ func (v *view) forecast(reads service) (phrases []string) {
 }
 
 // forecastNodes names the largest of the failures that writes survive, the next larger one, and the largest of all.
-func (v *view) forecastNodes(readable []failure) (phrases []string) {
+func (v *view) forecastNodes(readable []failure, atBest placement.Margin) (phrases []string) {
 	worst := readable[0]
 	i := slices.IndexFunc(readable, v.keepsWrites)
 	subject := "the cluster"
@@ -75,7 +78,7 @@ func (v *view) forecastNodes(readable []failure) (phrases []string) {
 			verb = "still survives"
 		}
 		words := fmt.Sprintf("the cluster %s the loss of %s", verb, readable[i])
-		if worst.zones == 0 && len(v.Zones) > 1 {
+		if atBest.Zones() == 0 && len(v.Zones) > 1 {
 			words += ", but not of a zone"
 		}
 		phrases = []string{words}

@@ -34,10 +34,12 @@ type Outlook struct {
 
 // Outlook computes the state after a loss. If the map is inconsistent, it returns an error and an
 // outlook without data.
-func (f *Facts) Outlook(loss Loss) (*Outlook, error) {
+func (f *Facts) Outlook(loss Loss) (*Outlook, error) { return f.outlookWith(f.backlog(), loss) }
+
+func (f *Facts) outlookWith(b *backlog, loss Loss) (*Outlook, error) {
 	o := &Outlook{
 		Metadata: f.metadata(loss), Data: Data{Margin: "holds nothing", Policies: []Policy{}},
-		f: f, disks: f.diskStates(loss), retired: f.retiredDisks(), backlog: f.backlog(),
+		f: f, disks: f.diskStates(loss), retired: f.retiredDisks(), backlog: b,
 	}
 	topo, err := f.Topology()
 	if err != nil {
