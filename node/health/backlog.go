@@ -172,7 +172,7 @@ func (o *Outlook) debts() Debts {
 	}
 	for _, g := range o.f.Groups {
 		if why := o.f.owedOf(g).GetWhy(); why != "" {
-			d.Reason = why
+			d.Reason = o.f.plainError(why)
 		}
 	}
 	return d

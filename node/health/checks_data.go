@@ -109,7 +109,7 @@ func findNoZoneTolerance(v *view) []Condition {
 		}
 		return []Condition{{
 			Name: "no-zone-tolerance", Severity: Info, Affected: []string{p.Code},
-			What: fmt.Sprintf("%s (%s) does not survive the loss of a zone even when the cluster is healthy", p.Code, p.Label),
+			What: fmt.Sprintf("the standard class (%s) does not survive the loss of a zone even when the cluster is healthy", p.Code),
 			Next: "add nodes so that there are three zones",
 		}}
 	}

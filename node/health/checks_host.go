@@ -40,7 +40,7 @@ func findOpenFiles(v *view) (out []Condition) {
 		}
 		out = append(out, Condition{
 			Name: "open-files", Severity: Info, Affected: []string{n.Name},
-			What: fmt.Sprintf("%s can open only %d files", n.Name, h.GetOpenFiles()),
+			What: fmt.Sprintf("node %s can open only %d files", n.Name, h.GetOpenFiles()),
 			Next: fmt.Sprintf("raise the limit to %d: LimitNOFILE= in the unit, or ulimit -n", wantFiles),
 		})
 	})
@@ -72,7 +72,7 @@ func findBootID(v *view) (out []Condition) {
 			name := v.nodeName(uint32(id))
 			out = append(out, Condition{
 				Name: "boot-id-hidden", Severity: Warning, Later: true, Affected: []string{name},
-				What: fmt.Sprintf("%s cannot read the boot id (%s): each restart counts as a power loss, which can leave volumes impaired", name, h.GetBootError()),
+				What: fmt.Sprintf("node %s cannot read the boot id (%s): each restart counts as a power loss, which can leave volumes impaired", name, h.GetBootError()),
 				Next: bootid.Advice,
 			})
 		}

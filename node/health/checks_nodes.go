@@ -42,7 +42,7 @@ func findNodes(v *view) (out []Condition) {
 			}
 			c.Name, c.Severity = "node-unreachable", Info
 			c.Since = nil // the node has been up since then
-			c.What = fmt.Sprintf("node %s is up but unreachable from %s: %s", n.Name, v.From, n.Error)
+			c.What = fmt.Sprintf("node %s is up but unreachable from %s%s", n.Name, v.From, v.whyUnreachable(n.ID))
 			c.Next = fmt.Sprintf("if it has just stopped, its state changes within 10 s; otherwise check the network from %s", v.From)
 		}
 		out = append(out, c)

@@ -58,7 +58,7 @@ func findOffsite(v *view) (found []Condition) {
 	if v.Facts.Cluster.GetImporting() {
 		what := "the cluster is being restored from an off-site backup, and serves no clients yet"
 		if v.Facts.Offsite.Error != "" {
-			what += "; the restore is stuck and keeps trying: " + v.Facts.Offsite.Error
+			what += "; the restore is stuck and keeps trying: " + v.plainError(v.Facts.Offsite.Error)
 		}
 		return []Condition{{
 			Name: "restoring", Severity: Warning, Stops: true, Affected: []string{},
@@ -98,10 +98,10 @@ func findOffsite(v *view) (found []Condition) {
 		add("offsite-failed", Warning, "the nodes have different off-site targets: "+list(targets), "give all nodes the same offsite.target")
 	}
 	if s.VerifyError != "" {
-		add("offsite-failed", Warning, "the off-site backup could not be verified: "+s.VerifyError, "repair the target, then run `cairn offsite verify`")
+		add("offsite-failed", Warning, "the off-site backup could not be verified: "+v.plainError(s.VerifyError), "repair the target, then run `cairn offsite verify`")
 	}
 	if s.Error != "" {
-		add("offsite-failed", Warning, "the last off-site backup failed: "+s.Error, "it is retried automatically; `cairn offsite run` tries now")
+		add("offsite-failed", Warning, "the last off-site backup failed: "+v.plainError(s.Error), "it is retried automatically; `cairn offsite run` tries now")
 	}
 	const hurry = "see `cairn offsite run` for the progress or the error, and check offsite.bandwidth"
 	late := 2*s.Interval.Duration() + offsiteGrace

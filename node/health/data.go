@@ -75,8 +75,8 @@ func (f *Facts) space(policies []Policy) Space {
 			continue
 		}
 		s.Raw += row.Bytes
+		s.Used += f.usedOn(row)
 		if b := f.Beats[placement.DiskID(row.Id)]; b != nil {
-			s.Used += b.Used
 			s.Free += b.Free
 			s.Fullest = max(s.Fullest, share(row, b))
 		}
@@ -135,7 +135,7 @@ func (f *Facts) repairs() Repairs {
 			r.CopiedBytes += p.Bytes
 			r.Backfills = append(r.Backfills, Fill{
 				Group: p.Pg, Slot: p.Slot, Node: n.Name, Disk: p.Disk, Examined: p.Blobs, Copied: p.Copied,
-				CopiedBytes: p.Bytes, Blocker: p.Waits, Started: *cmp.Or(timeOfMs(p.StartedMs), &f.Now),
+				CopiedBytes: p.Bytes, Blocker: f.plainError(p.Waits), Started: *cmp.Or(timeOfMs(p.StartedMs), &f.Now),
 			})
 		}
 	}

@@ -12,19 +12,16 @@ import (
 // headline says what is wrong, what clients notice, and what further failures would do.
 func (v *view) headline() string {
 	if v.Verdict == Forming {
-		return v.sentences(v.Summary)
+		return sentences(v.Summary)
 	}
 	reads, writes := v.services()
-	return v.sentences(slices.Concat(v.causes(), v.effects(reads, writes), v.forecast(reads))...)
+	return sentences(slices.Concat(v.causes(), v.effects(reads, writes), v.forecast(reads))...)
 }
 
-// sentences makes a sentence of each phrase. A node's name keeps its case.
-func (v *view) sentences(phrases ...string) string {
-	nodes := v.allNodes()
+// sentences makes a sentence of each phrase. No message starts with a name that a user chose.
+func sentences(phrases ...string) string {
 	for i, p := range phrases {
-		if !slices.ContainsFunc(nodes, func(n Node) bool { return strings.HasPrefix(p, n.Name+" ") }) {
-			phrases[i] = strings.ToUpper(p[:1]) + p[1:]
-		}
+		phrases[i] = strings.ToUpper(p[:1]) + p[1:]
 	}
 	return strings.Join(phrases, ". ") + "."
 }

@@ -173,3 +173,40 @@ func TestHeadlineHasEvidence(t *testing.T) {
 		}
 	})
 }
+
+func TestForecastDoesNotTakeMissingEvidenceForDamage(t *testing.T) {
+	for name, hide := range map[string]func(*Facts){
+		"election":        func(f *Facts) { f.Reports[1].Replicas[1].Leads = false },
+		"unread volumes":  func(f *Facts) { f.Volumes.Unknown = true },
+		"takeover":        func(f *Facts) { f.Volumes.Unowned = []string{"vol-1"} },
+		"uncompared disk": func(f *Facts) { f.Reports[2].Disks[0].Uncompared = true },
+	} {
+		f := sixNodes(t)
+		hide(f)
+		assert.NotContains(t, Compute(f).Headline, "but not of a zone", name)
+
+		takeDown(f, 5, 6)
+		assert.Contains(t, Compute(f).Headline, ". It is not known yet whether all data stays readable if one more disk or node fails.", name)
+
+		lack(f, groupFor(f, store.ClassStandard, store.MaxBlob), 0, 3)
+		assert.Contains(t, Compute(f).Headline, ". If one more disk or node fails, data may become unreadable.", name)
+	}
+}
+
+// The headline and the console capitalize the first word of a message.
+func TestNoMessageStartsWithAName(t *testing.T) {
+	f := wellCluster(t, "a")
+	f.Reports[1].Host = &pb.HostReport{OpenFiles: 100, BootError: "hidden", HugePages: "never"}
+	f.Reports[1].CollectionHeld = "a disk is missing"
+	f.Reports[1].Fills = []*pb.FillReport{{Waits: "no space"}}
+	f.Volumes.Impaired = []string{"vol-1"}
+	s := Compute(f)
+	messages := s.Repairs.Blockers
+	for _, c := range s.Conditions {
+		messages = append(messages, c.What, c.Next)
+	}
+	for _, m := range messages {
+		assert.NotRegexp(t, `^(a |vol-1)`, m)
+	}
+	assert.Equal(t, 1, strings.Count(conditionNamed(t, s, "no-zone-tolerance").What, "single copy"))
+}

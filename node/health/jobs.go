@@ -22,7 +22,7 @@ type part struct {
 
 // sum adds up parts that work side by side, so the time left is the slowest one's. A part
 // that ended before all running ones began is history.
-func sum(unit, retry string, parts []part) Job {
+func (f *Facts) sum(unit, retry string, parts []part) Job {
 	j, began := Job{Unit: unit, Blockers: []string{}}, int64(math.MaxInt64)
 	var unknown, failing []string
 	var why string
@@ -54,7 +54,7 @@ func sum(unit, retry string, parts []part) Job {
 	if j.Total > 0 && !stalls && len(unknown) == 0 {
 		j.Remaining = left
 	}
-	addBlocker(&j, len(failing) > 0, fmt.Sprintf("on %s, retrying %s after this error: %s", list(failing), retry, why))
+	addBlocker(&j, len(failing) > 0, fmt.Sprintf("on %s, retrying %s after this error: %s", list(failing), retry, f.plainError(why)))
 	addBlocker(&j, len(unknown) > 0, "for a report from "+list(unknown))
 	return j
 }
@@ -67,10 +67,10 @@ func addBlocker(j *Job, holds bool, why string) {
 
 func (f *Facts) jobs(s *Status) Jobs {
 	j := Jobs{
-		Backlog: sum("shards", "every second", f.groupParts((*pb.OwedReport).GetDebts)),
-		Deletes: sum("blobs", "within a minute", f.groupParts((*pb.OwedReport).GetDeletes)),
+		Backlog: f.sum("shards", "every second", f.groupParts((*pb.OwedReport).GetDebts)),
+		Deletes: f.sum("blobs", "within a minute", f.groupParts((*pb.OwedReport).GetDeletes)),
 		Orphans: f.orphanJob(), Scrub: f.scrubJob(),
-		Compaction: sum(UnitBytes, "twice a minute", f.diskParts((*pb.DiskReport).GetCompaction)),
+		Compaction: f.sum(UnitBytes, "twice a minute", f.diskParts((*pb.DiskReport).GetCompaction)),
 	}
 	j.Backlog.Blockers = append(j.Backlog.Blockers, f.debtWaits()...)
 	j.Deletes.Blockers = append(j.Deletes.Blockers, s.Deletes.Blockers...)
@@ -123,7 +123,7 @@ func (f *Facts) orphanJob() Job {
 			parts = append(parts, part{n.Name, r})
 		}
 	}
-	j, held := sum("placement groups", "within ten minutes", parts), f.Cluster.GetCollectionHeld()
+	j, held := f.sum("placement groups", "within ten minutes", parts), f.Cluster.GetCollectionHeld()
 	addBlocker(&j, held, heldWait)
 	addBlocker(&j, !held && j.Total == 0, "for the next scan, a day after the last one or ten minutes after a node starts")
 	return j
@@ -131,7 +131,7 @@ func (f *Facts) orphanJob() Job {
 
 func (f *Facts) scrubJob() Job {
 	next, paced := int64(math.MaxInt64), false
-	j := sum(UnitBytes, "after a pause", f.diskParts(func(d *pb.DiskReport) *pb.JobReport {
+	j := f.sum(UnitBytes, "after a pause", f.diskParts(func(d *pb.DiskReport) *pb.JobReport {
 		r := d.GetScrub()
 		if r == nil {
 			return nil

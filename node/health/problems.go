@@ -2,7 +2,6 @@ package health
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 )
@@ -142,20 +141,12 @@ func (v *view) causeOf(c Condition, all []Condition, byName map[string][]int) in
 		return first(func(node string) bool { return slices.Contains(voters, node) }, slices.Concat(outages, voterFaults)...)
 	case c.is("redundancy-reduced"):
 		return first(nil, slices.Concat(dataFaults, []string{"bad-shards", "debts"})...)
-	case c.is("repairing") && v.blamesAbsentNode(c.What):
+	case c.is("repairing") && v.repairAwaitsAbsentNode():
 		return first(nil, outages...)
 	case c.is(dataEffects...):
 		return first(nil, dataFaults...)
 	}
 	return -1
-}
-
-// blamesAbsentNode reports whether a node's error, which reports carry only as text, is that of a
-// call to a node that does not respond.
-func (v *view) blamesAbsentNode(text string) bool {
-	return slices.ContainsFunc(v.allNodes(), func(n Node) bool {
-		return !n.Reachable && strings.Contains(text, fmt.Sprintf("call node %d:", n.ID))
-	})
 }
 
 // outage returns one condition for all zones and nodes that are absent, if there are any. They are

@@ -48,7 +48,7 @@ func findHeldCollection(v *view) (out []Condition) {
 		if why := v.ReportOf(n.Id).GetCollectionHeld(); why != "" {
 			out = append(out, Condition{
 				Name: "collection-paused", Severity: Warning, Later: true, Affected: []string{n.Name},
-				What: fmt.Sprintf("%s keeps data that is no longer referenced: %s", n.Name, why),
+				What: fmt.Sprintf("node %s keeps data that is no longer referenced: %s", n.Name, why),
 				Next: "mount the disk; if it is lost, run `cairn disk replace` or `cairn apply --drain`",
 			})
 		}
@@ -163,7 +163,7 @@ func findBackup(v *view) []Condition {
 	switch {
 	case last.GetError() != "":
 		c.Name = "backup-failed"
-		c.What = "the scheduled metadata backup failed: " + last.Error
+		c.What = "the scheduled metadata backup failed: " + v.plainError(last.Error)
 		c.Next = "check backup.target and its credentials; the backup is retried automatically"
 	case c.Since == nil:
 		c.What = "no metadata backup is on record"

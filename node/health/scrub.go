@@ -48,9 +48,10 @@ func (f *Facts) Scrubs() []Scrub {
 			if s.BadShards = d.Bad; d.Scrub != nil {
 				s.setPass(d.Scrub, f.Now)
 				s.setDamage(d)
-				s.Comparison = comparisonOf(d.Scrub.Comparison)
+				s.Comparison = f.comparisonOf(d.Scrub.Comparison)
 				s.compared = cmp.Or(s.Comparison.Completed, timeOfMs(node.StartedMs))
-				s.Journal = journalScrubOf(d.Scrub.Journal)
+				s.Journal = f.journalScrubOf(d.Scrub.Journal)
+				s.Reason = f.plainError(s.Reason)
 			}
 		}
 		all = append(all, s)
@@ -92,10 +93,10 @@ func (s *Scrub) setDamage(d *pb.DiskReport) {
 	}
 }
 
-func comparisonOf(r *pb.ComparisonReport) client.IndexComparison {
+func (f *Facts) comparisonOf(r *pb.ComparisonReport) client.IndexComparison {
 	c := client.IndexComparison{Running: r.GetRunning(), GroupsDone: r.GetDone(), GroupsTotal: r.GetTotal(), Completed: timeOfMs(r.GetCompletedMs())}
 	if r.GetError() != "" {
-		c.Blocker = r.Error + "; retrying every hour"
+		c.Blocker = f.plainError(r.Error) + "; retrying every hour"
 	}
 	return c
 }

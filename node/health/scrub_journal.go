@@ -8,14 +8,14 @@ import (
 	pb "github.com/cairn-storage/cairn/proto"
 )
 
-func journalScrubOf(r *pb.JournalScrubReport) *JournalScrub {
+func (f *Facts) journalScrubOf(r *pb.JournalScrubReport) *JournalScrub {
 	if r == nil {
 		return nil
 	}
 	return &JournalScrub{
 		Running: r.Running, FullSpeed: r.FullSpeed, DoneBytes: min(r.Done, r.Total), TotalBytes: r.Total, Completed: timeOfMs(r.CompletedMs),
-		Blocker: r.Error, Found: r.Found, FoundAt: timeOfMs(r.FoundMs), LastFinding: r.Last,
-		Damaged: r.Damaged, Unrepaired: r.Unrepaired, Reason: r.Why, LostVolumes: r.Lost,
+		Blocker: f.plainError(r.Error), Found: r.Found, FoundAt: timeOfMs(r.FoundMs), LastFinding: r.Last,
+		Damaged: r.Damaged, Unrepaired: r.Unrepaired, Reason: f.plainError(r.Why), LostVolumes: r.Lost,
 	}
 }
 

@@ -138,14 +138,14 @@ func (f *Facts) replicaScrub(node uint32, own, newest *pb.MetaScrubReport) Repli
 	if own.GetQuarantine() != "" {
 		r.State = ReplicaReplacing
 		r.Reason = own.Quarantine
-		r.Blocker = own.RepairError
+		r.Blocker = f.plainError(own.RepairError)
 		return r
 	}
 	for _, c := range newest.GetReplicas() {
 		if c.Node != node {
 			continue
 		}
-		r.Reason = c.Why
+		r.Reason = f.plainError(c.Why)
 		switch raftgroup.Finding(c.Finding) {
 		case raftgroup.Equal:
 			r.State = ReplicaEqual

@@ -64,7 +64,7 @@ func (f *Facts) node(row *pb.NodeRow) Node {
 	switch r := f.Reports[id]; {
 	case r == nil:
 	case r.Err != nil:
-		n.Error = r.Err.Error()
+		n.Error = f.plainError(r.Err.Error())
 	default:
 		n.Reachable, n.Build = true, r.Build
 		n.Started, n.ClockOffset = timeOfMs(r.StartedMs), seconds(r.Skew)
@@ -122,7 +122,7 @@ func (f *Facts) disk(row *pb.DiskRow) Disk {
 	}
 	node := placement.NodeID(row.Node)
 	if b := f.Beats[placement.DiskID(d.ID)]; b != nil && f.up(node) {
-		d.Health, d.Used, d.Free = healthWord(b.Health), b.Used, b.Free
+		d.Health, d.Used, d.Free = healthWord(b.Health), f.usedOn(row), b.Free
 		if b.Why != "" {
 			d.Reason = b.Why
 		}
@@ -135,6 +135,12 @@ func (f *Facts) disk(row *pb.DiskRow) Disk {
 		d.Shards, d.BadShards = r.Shards, r.Bad
 	}
 	return d
+}
+
+// usedOn returns the used bytes of a disk. Its last heartbeat can be seconds older than its report.
+func (f *Facts) usedOn(d *pb.DiskRow) uint64 {
+	r := f.diskReport(d)
+	return max(f.Beats[placement.DiskID(d.Id)].GetUsed(), r.GetShardBytes()+r.GetDeadBytes())
 }
 
 // live reports whether a disk gives what it holds: its node is up and it has not

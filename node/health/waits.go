@@ -14,7 +14,7 @@ func (f *Facts) FillWaits() (waits []string) {
 	for _, n := range f.Nodes {
 		fills := f.ReportOf(n.Id).GetFills()
 		if i := slices.IndexFunc(fills, func(r *pb.FillReport) bool { return r.Waits != "" }); i >= 0 {
-			waits = append(waits, fmt.Sprintf("%s is retrying placement group %d after this error: %s", n.Name, fills[i].Pg, fills[i].Waits))
+			waits = append(waits, fmt.Sprintf("node %s is retrying placement group %d after this error: %s", n.Name, fills[i].Pg, f.plainError(fills[i].Waits)))
 		}
 		if len(fills) > 0 && f.ReportOf(n.Id).GetPace().GetBacksOff() {
 			held = append(held, n.Name)

@@ -115,12 +115,12 @@ func checkNoFormerVoter(f *health.Facts) error {
 		case report == nil || report.Blocked:
 			return &store.Error{
 				Op: "replicate keys", Kind: store.KindUnavailable,
-				Err: fmt.Errorf("%s does not respond", n.Name), Hint: "bring that node back, or remove it",
+				Err: fmt.Errorf("node %s does not respond", n.Name), Hint: "bring that node back, or remove it",
 			}
 		case slices.ContainsFunc(report.Replicas, ofRoot):
 			return &store.Error{
 				Op: "replicate keys", Kind: store.KindConflict,
-				Err: fmt.Errorf("%s is a former voter and has older keys", n.Name), Hint: "run `cairn upgrade finalize` first",
+				Err: fmt.Errorf("node %s is a former voter and has older keys", n.Name), Hint: "run `cairn upgrade finalize` first",
 			}
 		}
 	}

@@ -50,7 +50,7 @@ func (h scrubHandler) setScrubSpeed(r *http.Request, n *node.Node, body client.S
 			a := &answers[i]
 			a.Disk = row.Id
 			if err := scrub.SetSpeed(ctx, n.Fabric(), placement.NodeID(row.Node), placement.DiskID(row.Id), body.FullSpeed); err != nil {
-				a.Error = err.Error()
+				a.Error = health.PlainError(err.Error(), n.Root().View().Nodes())
 			}
 		})
 	}

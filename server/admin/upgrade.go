@@ -43,7 +43,7 @@ func (h upgradeHandler) upgradeStatus(r *http.Request, n *node.Node) (any, error
 	mounts, err := h.files.mountVersions(r.Context(), scopeOf(r))
 	status.Mounts = mounts
 	if err != nil {
-		status.MountsError = err.Error()
+		status.MountsError = health.PlainError(err.Error(), f.Nodes)
 	}
 	return status, nil
 }

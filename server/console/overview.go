@@ -97,6 +97,9 @@ func repairProgress(s *client.Status) any {
 	if s.Backlog.Blobs > 0 {
 		parts = append(parts, ui.P("Missing shards: "+ui.Counted(s.Backlog.Blobs, "blob")+". ", ui.Prose(s.Backlog.Reason)))
 	}
+	if len(s.Backlog.UnknownGroups) > 0 {
+		parts = append(parts, ui.P("The list of missing shards cannot be read in full now."))
+	}
 	return when[any](parts != nil, parts)
 }
 
@@ -143,9 +146,10 @@ func (v *visit) nodePage(n client.Node, age any) *ui.Page {
 			used, shards, damaged, buttons(fmt.Sprint("disk ", d.ID),
 				link("What if", href("/what-if", "without", ui.DiskName(d))), link("Drain", href("/operations", "drain", fmt.Sprint(d.ID)))))
 	}
+	groups := fmt.Sprint("Member of ", len(n.Replicas)) + when(n.Reachable, fmt.Sprint(", leader of ", len(n.Leads)))
 	facts := ui.Card{Title: "Node", Body: ui.Facts(
-		"State", []any{badge(ui.NodeState(n)), ui.Muted(n.Error)}, "Zone", n.Zone, "Started", when[any](n.Started != nil, n.Started), "Release", n.Build,
-		"Address", n.Addr, "S3", n.S3, "Admin", n.Admin, "Raft groups", fmt.Sprintf("Member of %d, leader of %d", len(n.Replicas), len(n.Leads)),
+		"State", []any{badge(ui.NodeState(n)), ui.Muted(ui.Sentence(n.Error))}, "Zone", n.Zone, "Started", when[any](n.Started != nil, n.Started), "Release", n.Build,
+		"Address", n.Addr, "S3", n.S3, "Admin", n.Admin, "Raft groups", groups,
 	)}
 	stop := v.cards(card{title: "Can it stop now?", load: func() (any, error) {
 		check, err := v.Admin.OKToStop(v.ctx, n.Name)

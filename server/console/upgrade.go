@@ -30,11 +30,15 @@ func showUpgrade(v *visit) (*ui.Page, error) {
 	for _, m := range s.Mounts {
 		builds[m.Build]++
 	}
-	mounts := ui.NewTable("No filesystem is mounted.", "Release", ">Mounts")
+	none := "No filesystem is mounted."
+	if s.MountsError != "" {
+		none = "The mounts cannot be listed now."
+	}
+	mounts := ui.NewTable(none, "Release", ">Mounts")
 	for _, build := range slices.Sorted(maps.Keys(builds)) {
 		mounts.Add(build, ui.Count(builds[build]))
 	}
-	return v.operationsPage([]any{verdict, ui.Card{Title: "Nodes", Body: []any{nodes, next}}, ui.Card{Title: "Mounts", Body: []any{mounts, when(s.MountsError != "", ui.Muted(s.MountsError))}}},
+	return v.operationsPage([]any{verdict, ui.Card{Title: "Nodes", Body: []any{nodes, next}}, ui.Card{Title: "Mounts", Body: []any{mounts, when(s.MountsError != "", ui.Muted(ui.Prose(s.MountsError)))}}},
 		when(s.State == "ready", []ui.Link{primary("Finalize", "/operations/upgrade/finalize")})...), nil
 }
 
