@@ -126,3 +126,9 @@ func TestHeadlinePromisesItsLargestLoss(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, tolerance{1, 1}, got)
 }
+
+func TestUnknownForecastPromisesNothing(t *testing.T) {
+	got, err := parseLine("degraded: Zone c is down. It is not known yet whether all data stays readable if one more disk or node fails.")
+	require.NoError(t, err)
+	require.Zero(t, got)
+}
