@@ -14,7 +14,10 @@ const countPage = 2000
 
 // Requires implements [version.Gated].
 func (*Machine) Requires(cmd []byte) cluster.Cluster {
-	if op, err := newDecoder(cmd).opcode(); err == nil && op >= opCount && op <= opPutSetting {
+	switch op, err := newDecoder(cmd).opcode(); {
+	case err == nil && op == opKeepNull:
+		return cluster.V4
+	case err == nil && op >= opCount && op <= opPutSetting:
 		return cluster.V3
 	}
 	return 0

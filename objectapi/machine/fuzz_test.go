@@ -36,7 +36,7 @@ func FuzzCommands(f *testing.F) {
 	for _, c := range commandFormats() {
 		f.Add(c.encode)
 	}
-	for _, op := range []opcode{opCount, askTally, opEnqueue, opDequeue, opClear, askFeeds, askNotices, opDelete, opUpdate, opRename, opAppend, askNextPart, opUnder, opDone, opTurn, opExpire, opRemind, askReminders, askListVersions, askEvents, askTurn, opDeleteCurrent, opSetTags, opAbort, opDrain, opSeal, opUnseal, opDiscard, askGet, askList, askUpload, askListParts, askListUploads, askObjectParts, askDead} {
+	for _, op := range []opcode{opCount, askTally, opEnqueue, opDequeue, opClear, askFeeds, askNotices, opDelete, opUpdate, opRename, opAppend, askNextPart, opUnder, opKeepNull, opDone, opTurn, opExpire, opRemind, askReminders, askListVersions, askEvents, askTurn, opDeleteCurrent, opSetTags, opAbort, opDrain, opSeal, opUnseal, opDiscard, askGet, askList, askUpload, askListParts, askListUploads, askObjectParts, askDead} {
 		e := newCommand(op, testKey)
 		f.Add(e.b)
 		e.raw(testUpload[:])

@@ -48,6 +48,7 @@ const (
 
 	opRepack     opcode = 51
 	opPutSetting opcode = 52
+	opKeepNull   opcode = 53 // before an envelope
 )
 
 // The queries.

@@ -54,6 +54,8 @@ type Cause struct {
 	Origin *Origin
 	// Import, if set in its place, makes the command that of a migration.
 	Import *Import
+	// KeepNull, if set, is a further condition of the command. It is not kept with a change either.
+	KeepNull *KeepNull
 }
 
 func (e *encoder) cause(c *Cause) {

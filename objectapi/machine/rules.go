@@ -88,7 +88,7 @@ func begin(tx store.Txn, at store.Time, under *envelope) (*txn, error) {
 
 // envelope is what may stand before a command.
 //
-// Format 1: u8 format | u8 opUnder | rules | cause | an [Origin] or an [Import], if there is one | the command without its format byte.
+// Format 1: u8 format | a [KeepNull], if there is one | u8 opUnder | rules | cause | an [Origin] or an [Import], if there is one | the command without its format byte.
 type envelope struct {
 	rules Rules
 	cause Cause
@@ -96,10 +96,17 @@ type envelope struct {
 
 // command reads the number of a command, and its envelope if it has one.
 func (d *decoder) command() (op opcode, under envelope, err error) {
-	if op, err = d.opcode(); err != nil || op != opUnder {
+	var keep *KeepNull
+	op, err = d.opcode()
+	if err == nil && op == opKeepNull {
+		keep = &KeepNull{Except: d.version()}
+		op, err = d.opcode()
+	}
+	if err != nil || op != opUnder {
 		return op, under, err
 	}
 	under = envelope{d.rules(), d.cause()}
+	under.cause.KeepNull = keep
 	if op, err = d.opcode(); err == nil && op == opReplica {
 		under.cause.Origin = d.origin()
 		op, err = d.opcode()
@@ -119,6 +126,7 @@ type enveloped struct {
 // Do implements [store.Rows].
 func (r *enveloped) Do(ctx context.Context, ns store.NS, key, cmd []byte, placed ...store.Placed) ([]byte, error) {
 	e := newEncoderFor(len(cmd))
+	e.keepNull(r.cause.KeepNull)
 	e.u8(uint8(opUnder))
 	e.rules(&r.rules)
 	e.cause(&r.cause)

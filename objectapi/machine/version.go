@@ -88,6 +88,9 @@ func requireVersion(rd store.Reader, op string, key []byte, of VersionID) (*objR
 // stamp gives r its time and its id, which is above that of all other versions of key, also
 // within one millisecond. head is the key's head row, nil if it has none.
 func (t *txn) stamp(key []byte, r, head *objRec, nonce uint32) (err error) {
+	if err := t.checkKeepNull(key); err != nil {
+		return err
+	}
 	if t.cause.Origin != nil {
 		return t.stampReplica(key, r)
 	}
