@@ -94,7 +94,11 @@ func (q *request) lookupBucket(name, ownerHeader string) (contents, error) {
 	if want := q.header(ownerHeader); want != "" && want != b.Owner && want != iam.AccountID(b.Owner) {
 		return contents{b: b}, q.denied()
 	}
-	return q.g.contentsOf(b, q.cause(b))
+	c, err := q.g.contentsOf(b, q.cause(b))
+	if pin := q.safeguards.Pin; pin != nil && pin.Bucket == name {
+		c.objects = pinned{c.objects, pin}
+	}
+	return c, err
 }
 
 // Caller implements [iam.Caller], by which keys learn whom they are used for. Until the request is

@@ -39,6 +39,7 @@ type request struct {
 	mfa         bool            // the caller has given a good one-time code
 	origin      *machine.Origin // nil unless it is the write of a replica
 	imported    *machine.Import // nil unless it is the write of a migration
+	safeguards  Safeguards
 
 	pass     *iam.Pass // its share of an account's budgets
 	reserved []func()  // give back what it has of a quota
@@ -105,6 +106,7 @@ func (q *request) owner() string {
 
 // cause returns what the events of a bucket say of the request.
 func (q *request) cause(b *bucket.Bucket) (c machine.Cause) {
+	c.KeepNull = q.safeguards.KeepNull
 	if c.Origin, c.Import = q.origin, q.imported; !b.Has(bucket.FieldNotification) {
 		return c
 	}

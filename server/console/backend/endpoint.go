@@ -13,7 +13,11 @@ import (
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/internal/forwarded"
 	"github.com/cairn-storage/cairn/internal/loopback"
+	"github.com/cairn-storage/cairn/objectapi/s3api"
 )
+
+// UserAgent is that of all calls.
+const UserAgent = "cairn-console"
 
 // ErrNotServed is the error of calls to an [Endpoint] that is not open.
 var ErrNotServed = errors.New("this node does not serve S3 and the other AWS APIs now: it is starting or stopping, or has no s3 address; try another node")
@@ -70,10 +74,11 @@ func (t transport) RoundTrip(out *http.Request) (*http.Response, error) {
 	// The browser's context has values of the admin listener, which must not reach the APIs.
 	ctx, cancel := context.WithCancel(forwarded.Inherit(life, t.browser))
 	ctx = iam.InheritLoginCheck(ctx, t.browser.Context())
+	ctx = s3api.WithSafeguards(ctx, s3api.SafeguardsOf(out.Context()))
 	unlink := context.AfterFunc(out.Context(), cancel)
 	in := out.Clone(ctx)
 	in.Host, in.RequestURI, in.RemoteAddr, in.TLS = out.URL.Host, out.URL.RequestURI(), t.browser.RemoteAddr, t.browser.TLS
-	in.Header.Set("User-Agent", "cairn-console")
+	in.Header.Set("User-Agent", UserAgent)
 	in.Header.Del("Expect")
 	if in.Body == nil {
 		in.Body = http.NoBody
