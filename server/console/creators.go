@@ -2,6 +2,7 @@ package console
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
@@ -9,46 +10,75 @@ import (
 	"github.com/cairn-storage/cairn/account/iam/policy"
 )
 
-// creation describes the ARNs of what an action creates.
-type creation struct {
-	kind  string // how their last field begins
-	named bool   // the user chooses the rest of it
+// namedKinds are the actions that create what the user names, with how the last field of its ARN begins.
+var namedKinds = map[string]string{
+	"s3:CreateBucket":  "",
+	"iam:CreateUser":   "user/",
+	"iam:CreateGroup":  "group/",
+	"iam:CreateRole":   "role/",
+	"iam:CreatePolicy": "policy/",
 }
 
-var creations = map[string]creation{
-	"s3:CreateBucket":        {"", true},
-	"iam:CreateUser":         {"user/", true},
-	"iam:CreateGroup":        {"group/", true},
-	"iam:CreateRole":         {"role/", true},
-	"iam:CreatePolicy":       {"policy/", true},
-	"ec2:CreateVolume":       {"volume/", false},
-	"kms:CreateKey":          {"key/", false},
-	efs + "CreateFileSystem": {"file-system/", false},
+// numberedKinds are the actions that create what Cairn gives an ID, likewise.
+var numberedKinds = map[string]string{
+	"ec2:CreateVolume":       "volume/",
+	"kms:CreateKey":          "key/",
+	efs + "CreateFileSystem": "file-system/",
 }
 
-// admitsNew reports whether a policy's resource can match what an action creates. It is true of any
-// other action.
-func (v *visit) admitsNew(action, resource string) bool {
-	c, creates := creations[action]
-	if !creates {
-		return true
-	}
-	resource = v.substitute(resource)
+// admitsNewID reports whether a policy's resource can match what an action of [numberedKinds] creates.
+// It is true of any other action.
+func admitsNewID(action, resource string) bool {
+	kind, creates := numberedKinds[action]
 	arn := strings.SplitN(resource, ":", 6)
-	if len(arn) < 6 {
+	if !creates || len(arn) < 6 {
 		return true
 	}
-	name := arn[5]
-	literal := name[:strings.IndexAny(name+"*", "*?")]
-	switch isBucket := c.kind == ""; {
-	case isBucket && strings.Contains(name, "/"):
-		return false
-	case literal != name:
-		return strings.HasPrefix(literal, c.kind) || strings.HasPrefix(c.kind, literal)
-	case isBucket:
-		return !v.bucketExists(name)
+	return isPattern(arn[5]) && !disjoint(arn[5], kind+"*")
+}
+
+// couldName reports whether the policies leave a free name for what an action of [namedKinds] creates.
+func (v *visit) couldName(action string, allowed [][]policy.Scope, denied []policy.Scope) bool {
+	kind := namedKinds[action]
+	prefix := bucketARN("")
+	if kind != "" {
+		prefix = "arn:aws:iam::" + v.who.AccountID() + ":" + kind
 	}
-	return c.named && strings.HasPrefix(name, c.kind) && !policy.Match(resource, v.who.ARN())
+	namesIn := func(s policy.Scope) []string {
+		return slices.DeleteFunc(namesAfter(prefix, s.Resources), func(pattern string) bool { return !fitsName(kind, pattern) })
+	}
+	names := []string{"*"}
+	var excluded []string
+	for _, s := range denied {
+		if s.NotResource {
+			names = namesInBoth(names, namesIn(s))
+		} else {
+			excluded = append(excluded, namesIn(s)...)
+		}
+	}
+	for _, layer := range slices.Concat(allowed, allowed) { // a NotResource may cover only what the later layers leave
+		var left []string
+		for _, s := range layer {
+			if s.NotResource {
+				left = append(left, namesNotIn(names, namesIn(s))...)
+			} else {
+				left = append(left, namesInBoth(names, namesNotIn(namesIn(s), excluded))...)
+			}
+		}
+		slices.Sort(left)
+		names = slices.Compact(left)
+	}
+	return slices.ContainsFunc(namesNotIn(names, excluded), func(name string) bool {
+		return isPattern(name) || kind == "" && !v.bucketExists(name) || kind != "" && prefix+name != v.who.ARN()
+	})
+}
+
+// fitsName reports whether a pattern can match a name that a form takes. Those of IAM have no path.
+func fitsName(kind, pattern string) bool {
+	if kind != "" {
+		return !strings.ContainsAny(pattern, ":/")
+	}
+	return strings.Trim(pattern, "abcdefghijklmnopqrstuvwxyz0123456789.-*?") == ""
 }
 
 // bucketExists is false if that is not known.

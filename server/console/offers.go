@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cairn-storage/cairn/account/iam"
-	"github.com/cairn-storage/cairn/account/iam/policy"
 	"github.com/cairn-storage/cairn/server/console/ui"
 )
 
@@ -82,14 +80,6 @@ func holders(actions ...string) offer {
 // actions imply it.
 func adminOr(action string) offer {
 	return func(v *visit, _ target) bool { return v.administrator && !v.barred(action) || v.could(action) }
-}
-
-// barred reports whether the user's own policies deny an action on everything.
-func (v *visit) barred(action string) bool {
-	p := cmp.Or(v.who.Principal, &iam.Principal{})
-	return slices.ContainsFunc(statements(slices.Concat(p.Policies, p.Boundary, p.SessionPolicies), policy.Deny, action), func(s policy.Outline) bool {
-		return len(s.Conditions) == 0 && !s.NotResource && slices.Contains(s.Resources, "*")
-	})
 }
 
 func onBucket(actions ...string) offer {

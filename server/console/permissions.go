@@ -13,12 +13,17 @@ import (
 	"github.com/cairn-storage/cairn/account/iam/policy"
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/server/console/backend"
 	"github.com/cairn-storage/cairn/server/console/ui"
 	"github.com/cairn-storage/cairn/store"
 )
 
+// origin is that of the console's calls, which have the browser's connection but not its headers.
 func (v *visit) origin() *iam.Origin {
-	return iam.OriginOf(v.r, v.console.cfg.Region, clustertime.Now())
+	from := iam.OriginOf(v.r, v.console.cfg.Region, clustertime.Now())
+	from.UserAgent = backend.UserAgent
+	from.Referer = ""
+	return from
 }
 
 // decide returns the decision that a request would get, with the resource's policy, or nil if that is
@@ -100,24 +105,66 @@ func statements(policies []iam.Source, effect policy.Decision, action string) (f
 	return found
 }
 
+// outlook returns what the user's own policies say about an action, for the console's calls now. Each
+// layer of allowed must allow it.
+func (v *visit) outlook(action string) (allowed [][]policy.Scope, denied []policy.Scope) {
+	p := cmp.Or(v.who.Principal, &iam.Principal{})
+	keys := v.who.Keys(&iam.Request{Origin: v.origin()})
+	varies := func(key string) bool { return variesBetweenCalls(action, key) }
+	for _, layer := range [][]iam.Source{p.Policies, p.Boundary, p.SessionPolicies} {
+		var scopes []policy.Scope
+		for _, source := range layer {
+			allows, denies := source.Policy.Foresee(action, keys, varies)
+			scopes = append(scopes, allows...)
+			denied = append(denied, denies...)
+		}
+		if layer != nil {
+			allowed = append(allowed, scopes)
+		}
+	}
+	return allowed, denied
+}
+
+// signingKeys are the condition keys of S3 that a request has without asking for anything.
+var signingKeys = []string{"s3:resourceaccount", "s3:tlsversion", "s3:authtype", "s3:signatureversion", "s3:signatureage", "s3:x-amz-content-sha256"}
+
+// variesBetweenCalls reports whether the user and the connection leave a condition key open.
+func variesBetweenCalls(action, key string) bool {
+	if action == "s3:CreateBucket" { // the form sends no tags, ACL or location
+		return slices.Contains(signingKeys, key)
+	}
+	family, _, _ := strings.Cut(key, "/")
+	return !iam.GlobalKey(key) || slices.Contains([]string{"aws:resourceaccount", "aws:resourcetag", "aws:requesttag", "aws:tagkeys"}, family)
+}
+
 // could reports whether the user's own policies allow an action on anything. It needs no quorum.
 func (v *visit) could(action string) bool {
 	p := v.who.Principal
 	if p == nil {
 		return true
 	}
-	applies := func(s policy.Outline) bool {
+	allowed, denied := v.outlook(action)
+	if p.Policies == nil && p.Issuer != nil || slices.ContainsFunc(denied, isEverything) {
+		return false
+	}
+	if _, named := namedKinds[action]; named {
+		return v.couldName(action, allowed, denied)
+	}
+	applies := func(s policy.Scope) bool {
 		return s.NotResource || slices.ContainsFunc(s.Resources, func(resource string) bool {
-			return appliesTo(action, resource) && v.admitsNew(action, resource)
+			return appliesTo(action, resource) && admitsNewID(action, resource)
 		})
 	}
-	for _, layer := range [][]iam.Source{p.Policies, p.Boundary, p.SessionPolicies} {
-		if layer != nil && !slices.ContainsFunc(statements(layer, policy.Allow, action), applies) {
-			return false
-		}
-	}
-	return (p.Policies != nil || p.Issuer == nil) && !v.barred(action)
+	return !slices.ContainsFunc(allowed, func(layer []policy.Scope) bool { return !slices.ContainsFunc(layer, applies) })
 }
+
+// barred reports whether the user's own policies deny an action on everything.
+func (v *visit) barred(action string) bool {
+	_, denied := v.outlook(action)
+	return slices.ContainsFunc(denied, isEverything)
+}
+
+func isEverything(s policy.Scope) bool { return !s.NotResource && slices.Contains(s.Resources, "*") }
 
 // appliesTo reports whether an action can be about a resource that matches a pattern.
 func appliesTo(action, resource string) bool {
