@@ -101,7 +101,7 @@ func (v *visit) perform(a *action, values url.Values) {
 		return
 	}
 	if fromScript(v.r) {
-		writeJSON(v.w, http.StatusOK, map[string]string{"command": v.Command(s.command), "problem": in.problem})
+		writeJSON(v.w, http.StatusOK, map[string]string{"command": v.Command(s.command), "notes": f.Setup, "problem": in.problem})
 		return
 	}
 	err := in.check()

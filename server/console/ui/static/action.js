@@ -14,6 +14,8 @@ export function startActionForm(form) {
       const command = byID("equivalent").querySelector("code");
       if (result && turn === latest) {
         command?.replaceChildren(result.command ?? "");
+        byID("equivalent").hidden = !result.command;
+        byID("notes").textContent = result.notes;
         byID("invalid").textContent = result.problem;
       }
     }, 250);
@@ -41,7 +43,7 @@ export function startActionForm(form) {
 
 /**
  * @param {HTMLFormElement} form
- * @returns {Promise<{command: string, problem: string} | null>}
+ * @returns {Promise<{command: string, notes: string, problem: string} | null>}
  */
 async function preview(form) {
   const body = new URLSearchParams();
