@@ -10,7 +10,7 @@ import (
 // connectConsole gives the console the services, which have all started.
 func (s *Server) connectConsole() {
 	s.console.UseAnalyzer(gateway.NewAnalyzer(s.cfg.Settings.Region, s.iam, s.kms, s.s3, s.volumes, s.files))
-	s.console.UseInspector(backend.NewInspector(s.cfg.Engine.Store(), s.iam, s.files.Catalog))
+	s.console.UseInspector(backend.NewInspector(s.cfg.Engine.Store(), s.iam, s.files.Catalog, s.bucketKeys))
 	s.console.UseAWS(s.s3.Handler(), s.s3.URLAt)
 	if s.files.Addr() != "" {
 		s.console.UseMounts(s.files)

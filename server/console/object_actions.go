@@ -84,13 +84,21 @@ func restoreVersion(v *visit) (*action, error) {
 	if err != nil {
 		return nil, err
 	}
+	current := o.at("")
+	check := func() error { return cmp.Or(o.checkKeepsOtherVersions(), current.checkEncryptable(head)) }
 	return &action{
-		title: "Restore the version", back: o.at("").back(),
+		title: "Restore the version", back: current.back(),
 		intro: ui.P("A copy of the version from ", head.LastModified, " becomes the current one. All other versions stay."),
 		plan: fixed(step{
-			command: when(o.checkKeepsOtherVersions() == nil, o.copyCommand(o.at(""), head, true)),
-			done:    "Restored the version " + o.version + ".", check: o.checkKeepsOtherVersions,
-			timeout: bulkTime, run: func() error { return failure(o.copyTo(o.at(""), head, true)) },
+			command: when(check() == nil, o.copyCommand(current, head, true)),
+			done:    "Restored the version " + o.version + ".", check: check, timeout: bulkTime,
+			run: func() error {
+				ctx, err := o.keepingOtherVersions()
+				if err != nil {
+					return err
+				}
+				return failure(o.copyTo(ctx, current, head, true))
+			},
 		}),
 	}, nil
 }

@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -13,6 +14,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/s3api"
 	"github.com/cairn-storage/cairn/server/console/backend"
 )
 
@@ -28,7 +31,8 @@ const (
 // Every write is conditional on the name being free, unless the user chose to replace. A move never
 // replaces: two moves in opposite directions, or one between two buckets that expose the same directory,
 // would otherwise delete the only copy. It deletes a source only after it has seen the copy, and only
-// if the source is still what was copied. An interruption leaves an object in one place or in both.
+// if the source is still what was copied, with its tags and metadata. An interruption leaves an object
+// in one place or in both.
 type relocation struct {
 	*visit
 	renaming
@@ -115,11 +119,15 @@ func (r *relocation) relocate(e entry, from, to object) error {
 		}
 		r.noRename.Store(true)
 	}
-	head, err := from.head()
+	ctx := s3api.WithSafeguards(r.ctx, s3api.Safeguards{
+		KeepNull: &machine.KeepNull{Except: machine.Current},
+		Pin:      when(r.move && !e.isMarker(), &s3api.Pin{Bucket: from.bucket, Key: from.key}),
+	})
+	head, err := r.S3.HeadObject(ctx, &s3.HeadObjectInput{Bucket: &from.bucket, Key: &from.key})
 	if err != nil {
 		return err
 	}
-	etag, err := from.copyTo(to, head, r.taken == "replace")
+	etag, err := from.copyTo(ctx, to, head, r.taken == "replace")
 	if isFolder(from.key) && aws.ToInt64(head.ContentLength) == 0 { // folders merge
 		err = unless(err, "PreconditionFailed")
 	}
@@ -130,7 +138,7 @@ func (r *relocation) relocate(e entry, from, to object) error {
 	if err != nil || aws.ToInt64(copied.ContentLength) != aws.ToInt64(head.ContentLength) {
 		return conflict("The copy of %s could not be confirmed, so the original stays.", from.key)
 	}
-	_, err = r.S3.DeleteObject(r.ctx, &s3.DeleteObjectInput{Bucket: &from.bucket, Key: &from.key, IfMatch: head.ETag, IfMatchLastModifiedTime: when(!e.isMarker(), head.LastModified)})
+	_, err = r.S3.DeleteObject(ctx, &s3.DeleteObjectInput{Bucket: &from.bucket, Key: &from.key, IfMatch: head.ETag, IfMatchLastModifiedTime: when(!e.isMarker(), head.LastModified)})
 	if hasCode(err, "PreconditionFailed") {
 		return conflict("%s changed after it was copied, so both it and the copy stay.", from.key)
 	}
@@ -143,12 +151,12 @@ func (o object) source() string {
 }
 
 // copyTo copies the object as head describes it, and returns the ETag of the copy.
-func (o object) copyTo(to object, head *s3.HeadObjectOutput, replace bool) (etag *string, err error) {
+func (o object) copyTo(ctx context.Context, to object, head *s3.HeadObjectOutput, replace bool) (etag *string, err error) {
 	free := when(!replace, aws.String("*"))
 	if aws.ToInt64(head.ContentLength) > maxCopy {
-		return o.copyInParts(to, head, free)
+		return o.copyInParts(ctx, to, head, free)
 	}
-	out, err := o.S3.CopyObject(o.ctx, &s3.CopyObjectInput{
+	out, err := o.S3.CopyObject(ctx, &s3.CopyObjectInput{
 		Bucket: &to.bucket, Key: &to.key, CopySource: aws.String(o.source()), CopySourceIfMatch: head.ETag, IfNoneMatch: free,
 		StorageClass: head.StorageClass, SSEKMSKeyId: head.SSEKMSKeyId, ServerSideEncryption: when(head.SSEKMSKeyId != nil, head.ServerSideEncryption),
 		WebsiteRedirectLocation: head.WebsiteRedirectLocation,
@@ -164,8 +172,8 @@ func (o object) copyTo(to object, head *s3.HeadObjectOutput, replace bool) (etag
 
 var errUnconfirmed = &refusal{http.StatusServiceUnavailable, "S3 did not confirm the copy."}
 
-func (o object) beginCopy(to object, head *s3.HeadObjectOutput) (*s3.CreateMultipartUploadOutput, error) {
-	tagged, err := o.S3.GetObjectTagging(o.ctx, &s3.GetObjectTaggingInput{Bucket: &o.bucket, Key: &o.key, VersionId: optional(o.version)})
+func (o object) beginCopy(ctx context.Context, to object, head *s3.HeadObjectOutput) (*s3.CreateMultipartUploadOutput, error) {
+	tagged, err := o.S3.GetObjectTagging(ctx, &s3.GetObjectTaggingInput{Bucket: &o.bucket, Key: &o.key, VersionId: optional(o.version)})
 	if err != nil {
 		return nil, err
 	}
@@ -174,7 +182,7 @@ func (o object) beginCopy(to object, head *s3.HeadObjectOutput) (*s3.CreateMulti
 		tags.Set(aws.ToString(t.Key), aws.ToString(t.Value))
 	}
 	expires, _ := http.ParseTime(aws.ToString(head.ExpiresString)) // most objects have none
-	return o.S3.CreateMultipartUpload(o.ctx, &s3.CreateMultipartUploadInput{
+	return o.S3.CreateMultipartUpload(ctx, &s3.CreateMultipartUploadInput{
 		Bucket: &to.bucket, Key: &to.key, Metadata: head.Metadata, Tagging: optional(tags.Encode()), Expires: optional(expires),
 		ContentType: head.ContentType, ContentEncoding: head.ContentEncoding, ContentLanguage: head.ContentLanguage,
 		ContentDisposition: head.ContentDisposition, CacheControl: head.CacheControl, WebsiteRedirectLocation: head.WebsiteRedirectLocation,
@@ -182,8 +190,8 @@ func (o object) beginCopy(to object, head *s3.HeadObjectOutput) (*s3.CreateMulti
 	})
 }
 
-func (o object) copyInParts(to object, head *s3.HeadObjectOutput, free *string) (etag *string, err error) {
-	begun, err := o.beginCopy(to, head)
+func (o object) copyInParts(ctx context.Context, to object, head *s3.HeadObjectOutput, free *string) (etag *string, err error) {
+	begun, err := o.beginCopy(ctx, to, head)
 	if err != nil {
 		return nil, err
 	}
@@ -197,7 +205,7 @@ func (o object) copyInParts(to object, head *s3.HeadObjectOutput, free *string) 
 	parts := &types.CompletedMultipartUpload{}
 	for at := int64(0); at < size; at += partSize {
 		number := aws.Int32(int32(len(parts.Parts) + 1))
-		out, err := o.S3.UploadPartCopy(o.ctx, &s3.UploadPartCopyInput{
+		out, err := o.S3.UploadPartCopy(ctx, &s3.UploadPartCopyInput{
 			Bucket: &to.bucket, Key: &to.key, UploadId: begun.UploadId, PartNumber: number,
 			CopySource: aws.String(o.source()), CopySourceIfMatch: head.ETag, CopySourceRange: aws.String(fmt.Sprintf("bytes=%d-%d", at, min(at+partSize, size)-1)),
 		})
@@ -206,7 +214,7 @@ func (o object) copyInParts(to object, head *s3.HeadObjectOutput, free *string) 
 		}
 		parts.Parts = append(parts.Parts, types.CompletedPart{PartNumber: number, ETag: out.CopyPartResult.ETag})
 	}
-	out, err := o.S3.CompleteMultipartUpload(o.ctx, &s3.CompleteMultipartUploadInput{Bucket: &to.bucket, Key: &to.key, UploadId: begun.UploadId, MultipartUpload: parts, IfNoneMatch: free})
+	out, err := o.S3.CompleteMultipartUpload(ctx, &s3.CompleteMultipartUploadInput{Bucket: &to.bucket, Key: &to.key, UploadId: begun.UploadId, MultipartUpload: parts, IfNoneMatch: free})
 	if err != nil || out.ETag == nil {
 		return nil, cmp.Or[error](err, errUnconfirmed)
 	}

@@ -2,13 +2,15 @@ package console
 
 import (
 	"cmp"
-	"slices"
+	"context"
 	"strings"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
-	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/server/console/backend"
 	"github.com/cairn-storage/cairn/server/console/ui"
 )
@@ -51,10 +53,7 @@ func (r *relocation) check(e entry) error {
 			return err
 		}
 	}
-	if r.destination.Exposed() {
-		err = r.checkPath(e, to)
-	}
-	if err != nil {
+	if err := r.checkWritable(e, head, tags); err != nil { // likewise
 		return err
 	}
 	found, err := to.find()
@@ -69,8 +68,11 @@ func (r *relocation) check(e entry) error {
 			return err
 		}
 	}
+	if r.move && !r.renames() && locked(head) {
+		return conflict("%s is under retention or a legal hold, which would not move with it. Copy it instead.", from.key)
+	}
 	r.count(e, found)
-	return r.checkCopy(from, head, len(tags) > 0)
+	return nil
 }
 
 // copiedTags returns the tags that a copy of the object gets.
@@ -92,37 +94,61 @@ func (r *relocation) copiedTags(from object) ([]types.Tag, error) {
 	return out.TagSet, nil
 }
 
-// checkCopy finds the obstacles that depend on the object's attributes.
-func (r *relocation) checkCopy(from object, head *s3.HeadObjectOutput, tagged bool) error {
-	plain := !tagged && head.SSEKMSKeyId == nil && head.WebsiteRedirectLocation == nil && className(string(head.StorageClass)) == "Standard"
+// checkWritable finds the obstacles that depend on the object's name and attributes.
+func (r *relocation) checkWritable(e entry, head *s3.HeadObjectOutput, tags []types.Tag) error {
+	from, to := r.ends(e)
 	switch {
-	case r.renames():
-		return nil
-	case r.move && locked(head):
-		return conflict("%s is under retention or a legal hold, which would not move with it. Copy it instead.", from.key)
-	case !plain && r.destination.Exposed():
-		return unfitForDirectory(from.key, "has tags, a class, a redirect or a KMS key")
+	case r.destination.Exposed():
+		return r.checkFile(e, head, tags)
+	case !r.renames() || e.isMarker():
+		return to.checkEncryptable(head)
 	case head.SSEKMSKeyId != nil:
-		return r.foresee("kms:GenerateDataKey", *head.SSEKMSKeyId, "kms:ViaService=s3."+r.console.cfg.Region+".amazonaws.com")
+		return to.keyProblem(r.inspector().CheckRewrap(r.asUser(), to.bucket, from.key, to.key))
 	}
 	return nil
+}
+
+// checkEncryptable fails if the object cannot be written as a copy of head, because of its KMS key.
+func (o object) checkEncryptable(head *s3.HeadObjectOutput) error {
+	inParts := aws.ToInt64(head.ContentLength) > maxCopy
+	return o.keyProblem(o.inspector().CheckEncryption(o.asUser(), o.bucket, o.key, aws.ToString(head.SSEKMSKeyId), inParts))
+}
+
+func (o object) keyProblem(err error) error {
+	return when[error](err != nil, remark{o.address() + " cannot be encrypted with its KMS key.", err})
+}
+
+// asUser returns a context in which KMS decides as for the user's requests.
+func (v *visit) asUser() context.Context { return iam.WithCaller(v.ctx, v.who, v.origin()) }
+
+// checkFile rejects an object that cannot become a file or folder of the exposed directory.
+func (r *relocation) checkFile(e entry, head *s3.HeadObjectOutput, tags []types.Tag) error {
+	if head.SSEKMSKeyId != nil {
+		return unfitForDirectory(e.key, "has a KMS key")
+	}
+	record := &machine.Record{Size: e.size}
+	record.Redirect = aws.ToString(head.WebsiteRedirectLocation)
+	record.StorageClass = when(head.StorageClass != types.StorageClassStandard, string(head.StorageClass))
+	for name, value := range head.Metadata {
+		record.User = append(record.User, machine.Pair{Name: name, Value: value})
+	}
+	for _, tag := range tags {
+		record.Tags = append(record.Tags, machine.Pair{Name: aws.ToString(tag.Key), Value: aws.ToString(tag.Value)})
+	}
+	_, to := r.ends(e)
+	if err := backend.CheckFile(to.key, record); err != nil {
+		_, reason := describe(err)
+		return conflict("The destination cannot take %s. %s", e.key, reason)
+	}
+	return r.checkPath(e, to)
 }
 
 func unfitForDirectory(key, reason string) error {
 	return conflict("The destination is a directory of a filesystem. It cannot take %s, which %s.", key, reason)
 }
 
-func isPath(key string) bool {
-	return !slices.ContainsFunc(strings.Split(key, "/"), func(name string) bool {
-		return name == "" || name == "." || name == ".." || len(name) > machine.MaxName
-	})
-}
-
-// checkPath rejects a key that a filesystem cannot have. There, no name is both a file and a folder.
+// checkPath rejects a key that conflicts with others. In a filesystem, no name is both a file and a folder.
 func (r *relocation) checkPath(e entry, to object) error {
-	if !isPath(strings.TrimSuffix(to.key, when(e.isMarker(), "/"))) {
-		return unfitForDirectory(e.key, "would not have a valid path")
-	}
 	if !e.isMarker() {
 		there, err := r.currentObjects(to.bucket, to.key+"/", "/", "", 1)
 		var coming listing

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -15,29 +16,31 @@ const maxSpelledOut = pageRows
 // each object, because `aws s3 cp` and `mv` overwrite, drop KMS keys and classes, and leave empty folders.
 func (r *relocation) command() string {
 	entries := r.fewEntries()
-	if len(entries) == 0 || r.move && r.isExposed(r.part("bucket")) && r.isExposed(r.bucket) {
+	if len(entries) == 0 || !r.suitsCommands(entries) {
 		return ""
 	}
 	var commands, probes []string
 	for _, e := range entries {
 		from, to := r.ends(e)
-		command, removal := r.commandsFor(from, to)
+		head, err := from.head()
+		if err != nil {
+			return ""
+		}
+		command := r.commandFor(from, to, head)
 		switch {
 		case command == "":
 			return ""
 		case e.isMarker(): // folders merge
-			command = allOf(ifAny([]string{to.probe()}, ":", command), removal)
+			removal := sh("aws s3api delete-object", from.flags(), flag("--if-match", aws.ToString(head.ETag)))
+			command = ifAny([]string{to.probe()}, cmp.Or(when(r.move, "\n"+removal), ":"), command)
 		case r.taken == "skip":
-			command = ifAny([]string{to.probe()}, sh("echo", "Skipped "+to.address()), allOf(command, removal))
+			command = ifAny([]string{to.probe()}, sh("echo", "Skipped "+to.address()), command)
 		default:
-			command = allOf(command, removal)
 			probes = append(probes, to.probe())
 		}
 		commands = append(commands, command)
 	}
 	switch {
-	case slices.ContainsFunc(entries, r.landsInSelection):
-		return allOf("{ echo 'Choose another destination.' >&2; false; }", allOf(commands...))
 	case isFolder(r.from) && r.from != r.selected.folder: // a rename
 		return unlessTaken(allOf(commands...), sh("aws s3 ls", "s3://"+r.bucket+"/"+r.to))
 	case r.taken == "stop" && len(entries) > 1: // a single copy has its own condition
@@ -46,19 +49,22 @@ func (r *relocation) command() string {
 	return allOf(commands...)
 }
 
-func (r *relocation) landsInSelection(e entry) bool {
-	from, to := r.ends(e)
-	return from.bucket == to.bucket && r.selected.contains(to.key)
+// suitsCommands reports whether the button's check passes, and a move is an atomic rename. No condition
+// that the AWS CLI can send with a deletion notices that tags have changed since the copy.
+func (r *relocation) suitsCommands(entries []entry) bool {
+	// A check counts and remembers what it has seen, so it needs a relocation of its own.
+	trial := &relocation{visit: r.visit, renaming: r.renaming, selected: r.selected, bucket: r.bucket, move: r.move, taken: r.taken}
+	if trial.inspectBuckets() != nil || r.move && !trial.renames() {
+		return false
+	}
+	_, _, err := inLanes(entries, trial.check)
+	return err == nil && trial.checkQuota(&demand{}) == nil
 }
 
 // fewEntries returns the selected objects, or nil if they are too many or cannot be listed.
 func (r *relocation) fewEntries() (entries []entry) {
 	for _, key := range r.selected.keys() {
-		l := listing{entries: []entry{{key: key}}}
-		var err error
-		if isFolder(key) {
-			l, err = r.objectsAt(key, "", maxSpelledOut)
-		}
+		l, err := r.objectsAt(key, "", maxSpelledOut)
 		entries = append(entries, l.entries...)
 		if err != nil || l.next != "" || len(entries) > maxSpelledOut {
 			return nil
@@ -67,15 +73,12 @@ func (r *relocation) fewEntries() (entries []entry) {
 	return entries
 }
 
-// commandsFor returns the commands that copy an object and, for a move, delete it. Both fail if the
-// object's content has changed since. They are "" if there are none.
-func (r *relocation) commandsFor(from, to object) (copying, removal string) {
-	head, err := from.head()
-	if err != nil || needsRestore(head) || r.move && locked(head) || r.checkKeepsVersions(from, to) != nil {
-		return "", ""
+// commandFor returns the command that renames or copies an object, or "" if there is none.
+func (r *relocation) commandFor(from, to object, head *s3.HeadObjectOutput) string {
+	if r.move {
+		return sh("aws s3api rename-object", to.flags(), "--rename-source", "/"+from.source(), "--destination-if-none-match", "*")
 	}
-	removal = sh("aws s3api delete-object", from.flags(), flag("--if-match", aws.ToString(head.ETag)))
-	return from.copyCommand(to, head, r.taken == "replace"), when(r.move, removal)
+	return from.copyCommand(to, head, r.taken == "replace")
 }
 
 // probe is a command that succeeds if the object exists.
@@ -89,13 +92,13 @@ func (o object) copyCommand(to object, head *s3.HeadObjectOutput, replace bool) 
 	if strings.Contains(o.key, "?versionId=") { // the AWS CLI would copy a version of another key
 		return ""
 	}
-	return sh("aws s3api copy-object", to.flags(), "--copy-source", o.bucket+"/"+o.key+when(o.version != "", "?versionId="+o.version),
+	return to.unlessSuspended(sh("aws s3api copy-object", to.flags(), "--copy-source", o.bucket+"/"+o.key+when(o.version != "", "?versionId="+o.version),
 		flag("--copy-source-if-match", aws.ToString(head.ETag)), flag("--if-none-match", when(!replace, "*")), flag("--storage-class", head.StorageClass),
 		flag("--server-side-encryption", when(head.SSEKMSKeyId != nil, head.ServerSideEncryption)), flag("--ssekms-key-id", aws.ToString(head.SSEKMSKeyId)),
-		flag("--website-redirect-location", aws.ToString(head.WebsiteRedirectLocation)))
+		flag("--website-redirect-location", aws.ToString(head.WebsiteRedirectLocation))))
 }
 
 // caveat says how the command differs from the button.
 func (r *relocation) caveat() string {
-	return when(slices.ContainsFunc(r.selected.names, isFolder), "The commands name the objects that the folders have now, and fail at one whose content has changed.")
+	return when(slices.ContainsFunc(r.selected.names, isFolder), "The commands name the objects that the folders have now"+when(!r.move, ", and fail at one whose content has changed")+".")
 }

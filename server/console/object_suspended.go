@@ -1,9 +1,16 @@
 package console
 
-import "cmp"
+import (
+	"cmp"
+	"context"
+
+	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/s3api"
+)
 
 // While a bucket's versioning is suspended, each write or deletion of a key destroys its version with
-// the ID null. These checks reject the actions that promise to keep it.
+// the ID null. These checks reject the actions that promise to keep it. Their requests also have a
+// [machine.KeepNull], because the key and the bucket can change after the check.
 
 // checkKeepsOldVersions fails if a write or deletion of the key would destroy an old version.
 func (o object) checkKeepsOldVersions() error {
@@ -17,12 +24,24 @@ func (o object) checkKeepsOtherVersions() error {
 	return cmp.Or(err, when(exists && o.version != "null", o.wouldLoseVersion()))
 }
 
+// keepingOtherVersions returns a context whose writes destroy no version but this one.
+func (o object) keepingOtherVersions() (context.Context, error) {
+	b, err := o.inspect(o.bucket)
+	var null *machine.VersionID
+	if err == nil && b.Versioned && o.version == "null" {
+		null, _, err = o.inspector().NullVersion(o.ctx, b, o.key)
+	}
+	except := cmp.Or(null, new(machine.NullVersion)) // no version has this as its internal ID
+	return s3api.WithSafeguards(o.ctx, s3api.Safeguards{KeepNull: &machine.KeepNull{Except: *except}}), err
+}
+
 func (o object) replaceableVersion() (exists, current bool, _ error) {
 	b, err := o.inspect(o.bucket)
 	if err != nil || !b.Suspended {
 		return false, false, err
 	}
-	return o.inspector().NullVersion(o.ctx, b, o.key)
+	null, current, err := o.inspector().NullVersion(o.ctx, b, o.key)
+	return null != nil, current, err
 }
 
 func (o object) wouldLoseVersion() error {
@@ -36,4 +55,20 @@ func (r *relocation) checkKeepsVersions(from, to object) error {
 		err = from.checkKeepsOldVersions()
 	}
 	return err
+}
+
+// unlessSuspended returns a command that writes to the object's bucket only if it finds versioning
+// enabled when it runs. The AWS CLI cannot send a [machine.KeepNull]. The result is "" if that would fail now.
+func (o object) unlessSuspended(command string) string {
+	b, err := o.inspect(o.bucket)
+	switch {
+	case err != nil, command == "", b.Suspended:
+		return ""
+	case !b.Versioned:
+		return command
+	case !o.may("s3:GetBucketVersioning", bucketARN(o.bucket)):
+		return ""
+	}
+	enabled := sh("aws s3api get-bucket-versioning", flag("--bucket", o.bucket), "--query", "Status") + " | grep Enabled"
+	return allOf(ifAny([]string{enabled}, ":", "echo 'Stopped: versioning is suspended or cannot be read, so this could destroy a version.' >&2; false"), command)
 }

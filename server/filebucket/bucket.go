@@ -86,17 +86,31 @@ func (b *bucket) Put(ctx context.Context, _ store.NS, key string, p *objects.Put
 	return b.put(ctx, key, r, p.Cond, &machine.Put{Data: p.Inline, Blobs: p.Placed, Home: b.at.Dir})
 }
 
-// put makes the object r of what x says about its bytes, if cond holds.
-func (b *bucket) put(ctx context.Context, key string, r *objects.Record, cond objects.Cond, x *machine.Put) (*objects.Info, error) {
-	var err error
+// CheckNew returns the error of a write that no directory can take, whatever is in it.
+func CheckNew(key string, r *objects.Record) error {
+	anywhere := &bucket{at: &Directory{}}
+	return anywhere.describe(key, r, &machine.Put{})
+}
+
+// describe gives x the path and the attributes of the object r.
+func (b *bucket) describe(key string, r *objects.Record, x *machine.Put) (err error) {
 	if x.Path, x.Directory, err = b.newPath(key); err != nil {
-		return nil, err
+		return err
 	}
 	if x.Xattrs, err = xattrs(key, &r.Meta); err != nil {
-		return nil, err
+		return err
 	}
 	if x.Directory && r.Size > 0 {
-		return nil, s3err.Msg(s3err.InvalidRequest, `This bucket is a directory of a filesystem, and a key that ends in "/" is a directory, which has no content.`)
+		return s3err.Msg(s3err.InvalidRequest, `This bucket is a directory of a filesystem, and a key that ends in "/" is a directory, which has no content.`)
+	}
+	return nil
+}
+
+// put makes the object r of what x says about its bytes, if cond holds.
+func (b *bucket) put(ctx context.Context, key string, r *objects.Record, cond objects.Cond, x *machine.Put) (*objects.Info, error) {
+	err := b.describe(key, r, x)
+	if err != nil {
+		return nil, err
 	}
 	x.By, x.Tag = b.at.By, tagOf(r)
 	var a *machine.Attr

@@ -59,9 +59,14 @@ func changeEverything(t *testing.T, w *world) {
 	require.Contains(t, u.see(t, settings).text(), "it's <b> tmp/*")
 	removes(settings, "mirror", "/buckets/photos/replication/delete?id=mirror")
 	removes(settings, "*.png", "/buckets/photos/events/delete?id=thumbnails")
-	adds(settings, "Suspended", "/buckets/photos/versioning", "status", "Suspended")
 	adds("/buckets/photos?prefix=copies/", "2025/ sunset.png", "/buckets/photos/selection/copy?item=2025/&item=sunset.png", "to", "copies")
-	removes("/buckets/photos?prefix=copies/", "2025/ sunset.png", "/buckets/photos/selection/move?prefix=copies/&item=2025/&item=sunset.png", "to", "moved")
+	adds(settings, "Suspended", "/buckets/photos/versioning", "status", "Suspended")
+	const move = "/buckets/photos/selection/move?prefix=copies/&item=2025/&item=sunset.png"
+	require.Empty(t, u.preview(t, move, "to", "moved").Command, "with versions, only the button can move")
+	shell := u.shell
+	u.shell = nil
+	removes("/buckets/photos?prefix=copies/", "2025/ sunset.png", move, "to", "moved")
+	u.shell = shell
 	removes("/buckets/photos", "moved/", "/buckets/photos/selection/delete?prefix=moved/&item=2025/&item=sunset.png")
 	removes("/buckets/photos", "2025/", "/buckets/photos/folder/delete?prefix=2025/")
 	removes("/buckets/photos?versions=on", "2025/", "/buckets/photos/folder/delete?prefix=2025/", "versions", "on")

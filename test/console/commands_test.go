@@ -47,8 +47,11 @@ func TestCommandsRejectWhatButtonsReject(t *testing.T) {
 	})
 	t.Run("a move to a name that is taken", func(t *testing.T) {
 		b := u.newBucket(t, "taken")
-		b.fill(t, "", map[string]string{"a": "1", "b": "2", "to/b": "3"})
-		shell(t, failing(b.preview(t, b.on("move", "", "a", "b"), "to", "to").Command))
+		b.fill(t, "", map[string]string{"a": "1", "b": "2"})
+		command := b.preview(t, b.on("move", "", "a", "b"), "to", "to").Command
+		b.write(t, "to/b", "3")
+		shell(t, failing(command))
+		require.Empty(t, b.preview(t, b.on("move", "", "a", "b"), "to", "to").Command)
 		require.Equal(t, []string{"a", "b", "to/b"}, c.keys(t, "taken"))
 		shell(t, b.preview(t, b.on("move", "", "a", "b"), "to", "to", "taken", "skip").Command)
 		require.Equal(t, map[string]string{"b": "2", "to/a": "1", "to/b": "3"}, b.files(t, ""))
@@ -57,7 +60,7 @@ func TestCommandsRejectWhatButtonsReject(t *testing.T) {
 		b := u.newBucket(t, "itself")
 		b.act(t, b.path+"/folder/new", "name", "empty")
 		b.write(t, "other/a", "1")
-		shell(t, failing(b.preview(t, b.on("move", "", "empty/")).Command))
+		require.Empty(t, b.preview(t, b.on("move", "", "empty/")).Command)
 		shell(t, failing(b.preview(t, b.on("rename", "", "empty/"), "name", "other").Command))
 		require.Equal(t, []string{"empty/", "other/a"}, c.keys(t, "itself"))
 	})
@@ -68,14 +71,26 @@ func TestMoveCommandLosesNoWrite(t *testing.T) {
 	b := c.root.newBucket(t, "busy")
 	shell := c.shellFor(rootKey)
 	b.write(t, "a", "old")
-	copying, removal, _ := strings.Cut(b.preview(t, b.on("move", "", "a"), "to", "to").Command, " &&\n")
-	shell(t, copying)
+	command := b.preview(t, b.on("move", "", "a"), "to", "to").Command
+	require.NotContains(t, command, "\n", "nothing can come between the steps of one request")
 	b.write(t, "a", "new")
-	shell(t, failing(removal))
-	require.Equal(t, map[string]string{"a": "new", "to/a": "old"}, b.files(t, ""))
+	b.act(t, b.path+"/object/tags?key=a", "tags", "added = later")
+	shell(t, command)
+	require.Equal(t, map[string]string{"to/a": "new"}, b.files(t, ""))
+	require.Contains(t, b.see(t, b.path+"/object?key=to/a").text(), "added later")
 
-	b.write(t, "a?versionId=null", "other")
-	require.Empty(t, b.preview(t, b.on("move", "", "a?versionId=null"), "to", "to").Command)
+	b.fill(t, "", map[string]string{"a?versionId=null": "other", "b": "1"})
+	require.Empty(t, b.preview(t, b.on("copy", "", "a?versionId=null"), "to", "to").Command)
+	shell(t, b.preview(t, b.on("move", "", "a?versionId=null"), "to", "to").Command)
+	command = b.preview(t, b.on("move", "", "b"), "to", "to").Command
+	b.write(t, "to/b", "2")
+	shell(t, failing(command))
+	require.Equal(t, map[string]string{"to/a": "new", "to/a?versionId=null": "other", "b": "1", "to/b": "2"}, b.files(t, ""))
+
+	versioned := c.root.newBucket(t, "versioned", "versioning", "on")
+	versioned.write(t, "a", "1")
+	require.Empty(t, b.preview(t, b.on("move", "", "b"), "bucket", "versioned").Command)
+	require.Empty(t, versioned.preview(t, versioned.on("rename", "", "a"), "name", "b").Command)
 }
 
 func TestCommandsOnFolders(t *testing.T) {
@@ -93,6 +108,10 @@ func TestCommandsOnFolders(t *testing.T) {
 	require.EqualValues(t, "STANDARD_IA", head.StorageClass)
 	require.EqualValues(t, "aws:kms", head.ServerSideEncryption)
 	require.EqualValues(t, 1, *head.TagCount)
+
+	b.act(t, b.path+"/folder/new", "name", "merged/new/empty")
+	c.shellFor(rootKey)(t, b.preview(t, b.on("move", "", "new/"), "to", "merged").Command)
+	require.Equal(t, []string{"merged/new/empty/", "merged/new/" + name}, c.keys(t, "plain"))
 
 	for i := range 101 {
 		b.write(t, fmt.Sprint("large/", i), "")

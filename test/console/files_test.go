@@ -101,9 +101,11 @@ func statement(effect, resource string, actions ...string) string {
 	return fmt.Sprintf(`{"Effect": %q, "Resource": %q, "Action": ["%s"]}`, effect, resource, strings.Join(actions, `","`))
 }
 
-func (c *cluster) sdk() *s3.Client {
+func (c *cluster) sdk() *s3.Client { return c.sdkFor(rootKey) }
+
+func (c *cluster) sdkFor(k key) *s3.Client {
 	return s3.New(s3.Options{BaseEndpoint: &c.S3, Region: "us-east-1", UsePathStyle: true, Credentials: aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
-		return aws.Credentials{AccessKeyID: rootKey.id, SecretAccessKey: rootKey.secret}, nil
+		return aws.Credentials{AccessKeyID: k.id, SecretAccessKey: k.secret}, nil
 	})})
 }
 

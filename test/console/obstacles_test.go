@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/client"
@@ -22,7 +23,8 @@ func (u *user) newBucket(t *testing.T, name string, pairs ...string) place {
 func TestExposedDirectories(t *testing.T) {
 	c := start(t, oneNode...)
 	c.root.act(t, "/new/account", "name", "acme")
-	u := signIn(t, c.Admin, c.root.newKey(t, "/accounts/acme/keys/new"))
+	acme := c.root.newKey(t, "/accounts/acme/keys/new")
+	u := signIn(t, c.Admin, acme)
 	home := u.newFilesystem(t, "home")
 	require.NoError(t, failure(c.api.CreateFilesystemBucket(t.Context(), "home", client.CreateFilesystemBucketRequest{Bucket: "exposed", Path: "/"})))
 	exposed := place{u, "/buckets/exposed"}
@@ -41,6 +43,24 @@ func TestExposedDirectories(t *testing.T) {
 		for _, name := range []string{"m/", "d", "file/"} {
 			plain.refuses(t, "Nothing was changed.*a folder", plain.on("move", "", "a", name), "bucket", "exposed")
 		}
+	})
+	t.Run("what a directory cannot take has no command", func(t *testing.T) {
+		for name, request := range map[string]s3.PutObjectInput{
+			"tags": {Tagging: new("a=b")}, "class": {StorageClass: "STANDARD_IA"}, "kms": {ServerSideEncryption: "aws:kms"},
+			"redirect": {WebsiteRedirectLocation: new("/a")}, "metadata": {Metadata: map[string]string{strings.Repeat("n", 250): "v"}},
+			".snapshots": {}, "nul\x00": {}, strings.Repeat("long", 64): {}, "empty//name": {}, "file/x": {}, "d": {},
+		} {
+			request.Bucket = new("plain")
+			request.Key = &name
+			require.NoError(t, failure(c.sdkFor(acme).PutObject(t.Context(), &request)))
+			path := plain.on("copy", "", "a", strings.SplitAfter(name, "/")[0])
+			assert.Empty(t, plain.preview(t, path, "bucket", "exposed", "taken", "skip").Command, name)
+			plain.refuses(t, "Nothing was changed.*cannot take", path, "bucket", "exposed", "taken", "skip")
+		}
+		require.Equal(t, files, exposed.files(t, ""))
+		c.shellFor(acme)(t, plain.preview(t, plain.on("copy", "", "a"), "bucket", "exposed").Command)
+		exposed.act(t, exposed.on("move", "", "a"), "bucket", "plain", "to", "back")
+		require.Equal(t, files, exposed.files(t, ""))
 	})
 	t.Run("a user who cannot read the size does not move files", func(t *testing.T) {
 		barred := u.userWith(t, "barred", statement("Allow", "*", "s3:*"), statement("Deny", "*", "cairn:*"))

@@ -256,3 +256,16 @@ func TestKillAZoneAndWatchItHeal(t *testing.T) {
 	b.await(`!document.body.innerText.includes("Missing shards")`)
 	require.Equal(t, content, c.root.see(t, "/buckets/bucket/download?key=key").body)
 }
+
+func TestACommandAppearsOnceItCanWork(t *testing.T) {
+	c := start(t, oneNode...)
+	photos := c.root.newBucket(t, "photos")
+	photos.write(t, "a", "1")
+	b := newBrowser(t, c.Admin)
+	b.signIn(rootKey)
+	b.open(photos.on("move", "", "a"))
+	require.NotContains(t, b.text(), "From the command line")
+	b.fill("to", "old")
+	b.awaitText("rename-object --bucket photos --key old/a")
+	b.awaitText("With your access key in")
+}

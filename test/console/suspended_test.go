@@ -39,4 +39,19 @@ func TestSuspendedVersioningLosesNoVersion(t *testing.T) {
 	b.act(t, b.on("copy", "", "source"), "to", "to")
 	versioning(types.BucketVersioningStatusEnabled)
 	b.act(t, restore)
+
+	// A command that was shown while versioning was enabled is pasted later.
+	shell := c.shellFor(rootKey)
+	commands := []string{b.preview(t, restore).Command, b.preview(t, b.on("copy", "", "deleted"), "to", "to").Command}
+	versioning(types.BucketVersioningStatusSuspended)
+	for _, command := range commands {
+		shell(t, failing(command))
+	}
+	versioning(types.BucketVersioningStatusEnabled)
+	for _, command := range commands {
+		shell(t, command)
+	}
+	for key, content := range map[string]string{"restored": "only copy", "to/deleted": "null"} {
+		require.Equal(t, content, b.see(t, at(b.path+"/download", "key", key, "version", "null")).body)
+	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 	objects "github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/sse"
 	"github.com/cairn-storage/cairn/objectapi/usage"
 	"github.com/cairn-storage/cairn/server/filebucket"
 	"github.com/cairn-storage/cairn/store"
@@ -21,12 +22,13 @@ import (
 type Inspector struct {
 	iam   *iam.Service
 	files *catalog.Catalog
+	keys  *sse.Keys
 	meter usage.Accounts
 }
 
 // NewInspector returns the inspector of a cluster.
-func NewInspector(s store.Store, accounts *iam.Service, files *catalog.Catalog) *Inspector {
-	return &Inspector{accounts, files, usage.Accounts{Buckets: bucket.NewRegistry(s), Objects: objects.NewClient(s)}}
+func NewInspector(s store.Store, accounts *iam.Service, files *catalog.Catalog, keys *sse.Keys) *Inspector {
+	return &Inspector{accounts, files, keys, usage.Accounts{Buckets: bucket.NewRegistry(s), Objects: objects.NewClient(s)}}
 }
 
 // Bucket has the properties that decide which actions a bucket supports.
@@ -73,21 +75,21 @@ func (i *Inspector) Tagged(ctx context.Context, b Bucket, key string) (bool, err
 	return err == nil && len(record.Tags) > 0, err
 }
 
-// NullVersion reports whether a key has a version with the ID null, other than a delete marker, and
-// whether that is the current one.
-func (i *Inspector) NullVersion(ctx context.Context, b Bucket, key string) (exists, current bool, _ error) {
-	_, err := i.meter.Objects.Get(ctx, b.ns, key, objects.Window{Of: objects.NullVersion})
+// NullVersion returns the internal ID of a key's version null, and whether that is the current one.
+// The ID is nil if there is no such version, or if it is a delete marker.
+func (i *Inspector) NullVersion(ctx context.Context, b Bucket, key string) (id *objects.VersionID, current bool, _ error) {
+	null, err := i.meter.Objects.Get(ctx, b.ns, key, objects.Window{Of: objects.NullVersion})
 	if store.Is(err, store.KindNotFound) {
-		return false, false, nil
+		return nil, false, nil
 	}
 	if err != nil {
-		return false, false, err
+		return nil, false, err
 	}
 	record, err := i.meter.Objects.Head(ctx, b.ns, key)
 	if store.Is(err, store.KindNotFound) {
-		return true, false, nil
+		return &null.Version, false, nil
 	}
-	return true, err == nil && !record.Versioned, err
+	return &null.Version, err == nil && !record.Versioned, err
 }
 
 // Room is how much more the quotas admit.

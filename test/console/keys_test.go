@@ -1,0 +1,59 @@
+package console
+
+import (
+	"regexp"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func TestCopiesCheckTheKeysThatTheyNeed(t *testing.T) {
+	c := start(t, oneNode...)
+	c.root.act(t, "/new/kms-key", "alias", "vault")
+	key := regexp.MustCompile(`/kms/[0-9a-f-]{36}/`).FindString(c.root.see(t, "/kms").body)
+	vault := c.root.newBucket(t, "vault")
+	rule := types.ServerSideEncryptionRule{ApplyServerSideEncryptionByDefault: &types.ServerSideEncryptionByDefault{SSEAlgorithm: "aws:kms", KMSMasterKeyID: new("alias/vault")}}
+	require.NoError(t, failure(c.sdk().PutBucketEncryption(t.Context(), &s3.PutBucketEncryptionInput{
+		Bucket: new("vault"), ServerSideEncryptionConfiguration: &types.ServerSideEncryptionConfiguration{Rules: []types.ServerSideEncryptionRule{rule}},
+	})))
+	put := func(bucket, key string, encryption types.ServerSideEncryption) {
+		require.NoError(t, failure(c.sdk().PutObject(t.Context(), &s3.PutObjectInput{Bucket: &bucket, Key: &key, ServerSideEncryption: encryption})))
+	}
+	// In each folder, one object does not need the key, so an action that is not checked does a part.
+	plain := c.root.newBucket(t, "plain")
+	put("plain", "d/own-key", "aws:kms")
+	put("plain", "d/plain", "")
+	put("vault", "keyed/a", "AES256")
+	put("vault", "keyed/b", "")
+	put("vault", "marked/", "AES256")
+	put("vault", "marked/a", "AES256")
+	refuses := func(t *testing.T, u *user, problem, path string, pairs ...string) {
+		t.Helper()
+		before := append(c.keys(t, "plain"), c.keys(t, "vault")...)
+		assert.Empty(t, u.preview(t, path, pairs...).Command)
+		u.refuses(t, "Nothing was changed.*"+problem, path, pairs...)
+		require.Equal(t, before, append(c.keys(t, "plain"), c.keys(t, "vault")...))
+	}
+
+	t.Run("denied", func(t *testing.T) {
+		reader := c.root.userWith(t, "reader", statement("Allow", "*", "s3:*", "kms:Decrypt"))
+		refuses(t, reader, "kms:GenerateDataKey", plain.on("move", "", "d/"), "bucket", "vault")
+		refuses(t, reader, "kms:GenerateDataKey", vault.on("rename", "", "keyed/"), "name", "new")
+		refuses(t, reader, "kms:GenerateDataKey", vault.on("rename", "", "marked/"), "name", "new")
+	})
+	t.Run("allowed for some objects", func(t *testing.T) {
+		writer := c.root.userWith(t, "writer", statement("Allow", "*", "s3:*"), `{"Effect": "Allow", "Action": "kms:GenerateDataKey", "Resource": "*",
+			"Condition": {"StringLike": {"kms:EncryptionContext:aws:s3:arn": "arn:aws:s3:::vault/in/*", "kms:ViaService": "s3.*"}}}`)
+		refuses(t, writer, "kms:GenerateDataKey", plain.on("copy", "", "d/"), "bucket", "vault", "to", "out")
+		writer.act(t, plain.on("copy", "", "d/"), "bucket", "vault", "to", "in")
+	})
+	for _, change := range []string{"disable", "delete"} {
+		t.Run(change, func(t *testing.T) {
+			c.root.act(t, key+change)
+			refuses(t, c.root, "KMS key", plain.on("copy", "", "d/"), "bucket", "vault", "to", change)
+		})
+	}
+}
