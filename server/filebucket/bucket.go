@@ -114,7 +114,7 @@ func (b *bucket) put(ctx context.Context, key string, r *objects.Record, cond ob
 	}
 	x.By, x.Tag = b.at.By, tagOf(r)
 	var a *machine.Attr
-	err = b.given(ctx, key, cond, func(now machine.Expected) (err error) {
+	err = b.given(ctx, key, cond, 0, func(now machine.Expected) (err error) {
 		x.Expected = now
 		a, err = b.rows.Put(ctx, x)
 		return err
@@ -128,13 +128,16 @@ func (b *bucket) put(ctx context.Context, key string, r *objects.Record, cond ob
 
 // given gives a command that expects what the condition was found to hold of, until that is
 // still there.
-func (b *bucket) given(ctx context.Context, key string, cond objects.Cond, f func(machine.Expected) error) error {
+func (b *bucket) given(ctx context.Context, key string, cond objects.Cond, stamp uint64, f func(machine.Expected) error) error {
 	for {
 		var now machine.Expected
-		if cond != (objects.Cond{}) {
+		if cond != (objects.Cond{}) || stamp != 0 {
 			there, err := b.find(ctx, key, 0, 0, 0)
 			if err == nil {
 				err = cond.Check(key, there.object)
+			}
+			if err == nil && stamp != 0 && (there.object == nil || there.object.Stamp() != stamp) {
+				err = objects.Overtaken(key)
 			}
 			if err != nil {
 				return err
@@ -154,7 +157,7 @@ func (b *bucket) Delete(ctx context.Context, _ store.NS, key string, r objects.R
 	if err != nil {
 		return objects.Deleted{}, nil // nothing can be there
 	}
-	err = b.given(ctx, key, r.Cond, func(now machine.Expected) error {
+	err = b.given(ctx, key, r.Cond, r.Stamp, func(now machine.Expected) error {
 		return b.rows.Drop(ctx, &machine.Drop{By: b.at.By, Path: p, Expected: now, Directory: directory})
 	})
 	if absent(err) || store.Is(err, store.KindNotFound) && store.ReasonOf(err) == objects.ReasonKey {
