@@ -16,7 +16,7 @@ const wrappers = `(?:\b[^:;,]+: (?:unavailable|timed out)(?: \[[\w-]+\])?: )*`
 // Reports carry errors as text, in which nodes have numbers.
 var (
 	preamble   = regexp.MustCompile(`^` + wrappers)
-	failedCall = regexp.MustCompile(`(?s)` + wrappers + `\bcall node (\d+): (.*)`) // it got no response
+	failedCall = regexp.MustCompile(wrappers + `\bcall node (\d+): (.*)`) // it got no response
 	nodeNumber = regexp.MustCompile(`\bnode (\d+)\b`)
 	tlsFailure = regexp.MustCompile(`\b(?:tls|x509): [^"]*`)
 )
@@ -34,6 +34,17 @@ var callCauses = []struct{ text, words string }{
 // PlainError rewrites the text of an error for people. Nodes get their names, and a call that got no
 // response becomes one phrase, such as "node c1 does not respond (connection refused)".
 func PlainError(text string, nodes []*pb.NodeRow) string {
+	var lines []string
+	for line := range strings.SplitSeq(text, "\n") { // one for each of joined errors
+		line = plainLine(line, nodes)
+		if !slices.Contains(lines, line) {
+			lines = append(lines, line)
+		}
+	}
+	return strings.Join(lines, "; ")
+}
+
+func plainLine(text string, nodes []*pb.NodeRow) string {
 	if m := failedCall.FindStringSubmatch(text); m != nil {
 		text = strings.TrimSuffix(text, m[0]) + "node " + m[1] + " does not respond" + callCause(m[2])
 	}

@@ -18,6 +18,7 @@ func TestPlainError(t *testing.T) {
 	nodes := sixNodes(t).Nodes
 	for _, c := range []struct{ text, want string }{
 		{refusedCall, "node c2 does not respond (connection refused)"},
+		{refusedCall + "\n" + refusedCall + "\ndelete shards disk 4: corrupt", "node c2 does not respond (connection refused); delete shards disk 4: corrupt"},
 		{"fill slot: unavailable: get blob 7: timed out: " + refusedCall, "node c2 does not respond (connection refused)"},
 		{"2 blobs are left; read shard: unavailable: " + refusedCall, "2 blobs are left; node c2 does not respond (connection refused)"},
 		{"call node 3: timed out: context deadline exceeded", "node b1 does not respond"},

@@ -95,7 +95,8 @@ func Collect(ctx context.Context, f fabric.Fabric, c *root.Client) *Facts {
 	}
 	facts.Reports = ask(ctx, f, facts.Nodes)
 	for id, r := range records {
-		if !r.Heard && facts.answers(id) {
+		hasRun := slices.ContainsFunc(facts.Disks, func(d *pb.DiskRow) bool { return placement.NodeID(d.Node) == id })
+		if !r.Heard && (facts.answers(id) || !hasRun) {
 			r.State = root.Unknown // it may have joined a moment ago
 		}
 		facts.Liveness[id] = NodeLive{State: r.State, Since: r.Since}

@@ -15,6 +15,7 @@ type NodeRecord struct {
 	Heard bool      // some leader has reported the node
 
 	disks map[placement.DiskID]*pb.DiskBeat // of the last picture that had the node
+	at    time.Time                         // of that picture
 }
 
 // Disk returns the last report on one of the node's disks, or nil.
@@ -42,11 +43,15 @@ func (l *Live) recordLocked() {
 		l.records = map[placement.NodeID]NodeRecord{}
 	}
 	for id, n := range l.nodes {
-		l.records[id] = NodeRecord{State: Liveness(n.State), Since: time.UnixMilli(n.SinceMs), Heard: true, disks: l.disks}
+		l.records[id] = NodeRecord{State: Liveness(n.State), Since: time.UnixMilli(n.SinceMs), Heard: true, disks: l.disks, at: l.at}
 	}
 	missed := stateAfter(clustertime.Since(time.UnixMilli(l.reply.BeganMs)))
 	for id, record := range l.records {
-		if l.nodes[id] == nil && record.State < missed {
+		switch {
+		case l.nodes[id] != nil:
+		case record.State == Up && l.at.Sub(record.at) >= downAfter: // too old to be evidence
+			delete(l.records, id)
+		case record.State < missed:
 			record.State = missed
 			record.Since = clustertime.Now()
 			l.records[id] = record

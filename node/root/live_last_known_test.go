@@ -47,3 +47,17 @@ func TestLastKnownOutlastsALeader(t *testing.T) {
 		require.Nil(t, live.LastKnown(2).Disk(2), "it has not opened the disk")
 	})
 }
+
+func TestAnOldRecordIsNoEvidence(t *testing.T) {
+	var live Live
+	for _, picture := range []struct {
+		at    time.Time
+		nodes []*pb.NodeLiveness
+	}{
+		{time.Now().Add(-time.Hour), []*pb.NodeLiveness{{Node: 1}, {Node: 2}}},
+		{time.Now(), []*pb.NodeLiveness{{Node: 1}}}, // of the first leader after an hour without a quorum
+	} {
+		live.Set(&pb.HeartbeatReply{BeganMs: picture.at.UnixMilli(), Nodes: picture.nodes}, picture.at)
+	}
+	require.Equal(t, Unknown, live.LastKnown(2).State)
+}
