@@ -72,9 +72,6 @@ func (m *member) nodes() (ids []placement.NodeID) {
 
 func (m *member) clusterKey() pki.ClusterKey { return pki.ClusterKey(m.id.ClusterKey) }
 
-// ClusterID returns the ID of the node's cluster, which is known before the node is ready.
-func (m *member) ClusterID() []byte { return m.id.Cluster }
-
 // SigningKey returns the key of join tokens, sessions and client certificates.
 func (m *member) SigningKey() [32]byte {
 	if len(m.id.SigningKey) == 0 {

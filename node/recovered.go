@@ -46,6 +46,11 @@ func (id *Identity) beginEra(era store.Era) {
 	}
 }
 
+// ClusterIdentity returns the ID and generation of the node's cluster, also before the node has a map.
+func (n *Node) ClusterIdentity() (id []byte, generation store.Era) {
+	return n.id.Cluster, max(n.id.Era, store.Era(n.root.View().Cluster().GetEra()))
+}
+
 // followGenerations does what each new generation asks of a running node.
 func (n *Node) followGenerations(ctx context.Context) error {
 	select {

@@ -1,15 +1,22 @@
 package server
 
 import (
+	"encoding/hex"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 
 	"github.com/cairn-storage/cairn/account/iam/oidc"
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/server/console"
 	"github.com/cairn-storage/cairn/server/gateway"
 )
+
+func (s *Server) clusterIdentity() client.ClusterIdentity {
+	id, generation := s.node.ClusterIdentity()
+	return client.ClusterIdentity{ID: hex.EncodeToString(id), Generation: uint32(generation)}
+}
 
 func (s *Server) newConsole() (*console.Console, error) {
 	set := &s.cfg.Settings
@@ -19,8 +26,8 @@ func (s *Server) newConsole() (*console.Console, error) {
 	}
 	cfg := console.Config{
 		Dir: dir, IAM: s.iam, ClusterKey: s.node.SigningKey(), Region: set.Region, Proxies: s.proxies, Dev: s.cfg.Dev != nil, Logger: s.cfg.Logger,
-		ClusterID: s.node.ClusterID(),
-		URL:       strings.TrimSuffix(set.Console.URL, "/"), S3URL: strings.TrimSuffix(set.Console.S3URL, "/"),
+		Identity: s.clusterIdentity,
+		URL:      strings.TrimSuffix(set.Console.URL, "/"), S3URL: strings.TrimSuffix(set.Console.S3URL, "/"),
 	}
 	if o := set.Console; o.Issuer != "" {
 		cfg.OIDC = &console.OIDC{

@@ -158,7 +158,7 @@ func (f *Daemon) bucketClient(ctx context.Context, k *bucketCheckpoint) (*s3.Cli
 	if len(f.Servers) > 0 {
 		endpoint = f.Servers[0]
 	}
-	if endpoint == "" {
+	if endpoint == "" || f.OnlyAdmin {
 		if endpoint, dir, err = f.FindS3(); err != nil {
 			return nil, err
 		}

@@ -36,6 +36,8 @@ type Daemon struct {
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
 
+	// OnlyAdmin ignores the endpoint of the AWS settings, which may be another cluster's.
+	OnlyAdmin bool
 	// FindFilesystem and FindS3 locate the cluster. A worker that replaces a crashed one calls neither.
 	FindFilesystem func(ctx context.Context, name string) (*Target, error)
 	FindS3         func() (endpoint, clusterDir string, err error)

@@ -34,7 +34,8 @@ func start(t *testing.T, dev bool) (s *admin.Server, token string) {
 	dir := t.TempDir()
 	st := memstore.New(machine.New())
 	cfg := admin.Config{
-		Addr: "127.0.0.1:0", Dir: dir, Nodes: func() []*node.Node { return nil },
+		Identity: func() client.ClusterIdentity { return client.ClusterIdentity{ID: "0a1b2c3d"} },
+		Addr:     "127.0.0.1:0", Dir: dir, Nodes: func() []*node.Node { return nil },
 		IAM: iam.New(st, [32]byte{1}), Keys: controltest.Keys(st), Logger: slog.New(slog.DiscardHandler),
 	}
 	if dev {

@@ -118,6 +118,7 @@ var permissions = map[string]permission{
 
 	// The cluster.
 	"GET /v1/status":                   status,
+	"GET /v1/identity":                 status.or(provision),
 	"GET /v1/status/recent":            status.or(provision),
 	"GET /v1/nodes":                    status,
 	"GET /v1/nodes/{name}/ok-to-stop":  status,

@@ -32,7 +32,7 @@ var referenceSections = []struct {
 	title string
 	files []string
 }{
-	{"Health and diagnostics", []string{"status.go", "scrub.go", "diagnostics.go", "history.go", "background.go"}},
+	{"Health and diagnostics", []string{"status.go", "identity.go", "scrub.go", "diagnostics.go", "history.go", "background.go"}},
 	{"Topology", []string{"topology.go", "disk_reopen.go", "recovery.go"}},
 	{"Metadata ranges", []string{"ranges.go"}},
 	{"Upgrades", []string{"upgrade.go"}},

@@ -55,6 +55,7 @@ func (s *Server) routes(running Services) *http.ServeMux {
 	ruleHandler{volumes}.register(withVolumes)
 	fileHandler{cfg.IAM, cfg.Keys, files}.register(m.onlyIf(running.Files != nil, errNoFiles))
 
+	m.HandleFunc("GET /v1/identity", answer(func(*http.Request) (any, error) { return cfg.Identity(), nil }))
 	m.HandleFunc("GET /healthz", answer(func(*http.Request) (any, error) { return OK{true}, nil }))
 	m.HandleFunc("GET /metrics", serveMetrics(gatherer(cfg.Gatherer, survey, files)))
 	m.HandleFunc("GET /debug/pprof/", pprof.Index)

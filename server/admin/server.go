@@ -49,6 +49,8 @@ type Config struct {
 	// Nodes returns the nodes of the process that are ready, the one to ask
 	// first.
 	Nodes func() []*node.Node
+	// Identity says which cluster they belong to, also while none is ready.
+	Identity func() client.ClusterIdentity
 	// Day is how long a day lasts for the minimums of storage classes; 24 hours if zero.
 	Day time.Duration
 	// Cell is nil but in dev mode.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/fabric"
@@ -49,7 +50,8 @@ func TestEveryRouteRespondsBeforeServicesStart(t *testing.T) {
 	st := memstore.New()
 	key := [32]byte{1}
 	cfg := Config{
-		Nodes: func() []*node.Node { return nil }, Logger: slog.New(slog.DiscardHandler),
+		Identity: func() client.ClusterIdentity { return client.ClusterIdentity{} },
+		Nodes:    func() []*node.Node { return nil }, Logger: slog.New(slog.DiscardHandler),
 		IAM: iam.New(st, key), Keys: kms.New(st, key), BucketKeys: sse.New(st, key),
 		Addr: "127.0.0.1:0", Dir: t.TempDir(),
 	}

@@ -25,14 +25,14 @@ func TestSignpost(t *testing.T) {
 }
 
 func TestCommandsNameTheCluster(t *testing.T) {
-	v := &visit{console: New(Config{Region: "r", ClusterID: clusterID}), r: httptest.NewRequest(http.MethodGet, "https://node:9001/", nil)}
+	v := &visit{console: New(Config{Region: "r", Identity: restoredTwice}), r: httptest.NewRequest(http.MethodGet, "https://node:9001/", nil)}
 	require.Equal(t, "aws --endpoint-url https://S3-ADDRESS.invalid --region r s3 ls", v.Command("aws s3 ls"))
 	v.console.cfg.S3URL = "https://s3.example"
 	require.Equal(t, "x=$(aws --endpoint-url https://s3.example --region r s3 ls '$(aws --endpoint-url ')", v.Command("x=$(aws s3 ls '$(aws --endpoint-url ')"))
 	require.Empty(t, v.Command("cairn fs du home"), "a tenant cannot run it")
 	v.operator = true
-	require.Equal(t, "cairn a --admin 0a1b2c3d@https://node:9001 &&\nb", v.Command(allOf("cairn a", "", "b")))
-	require.Equal(t, "cairn fs du home --admin 0a1b2c3d@https://node:9001", v.Command("cairn fs du home"))
+	require.Equal(t, "cairn a --admin 0a1b2c3d.2=https://node:9001 &&\nb", v.Command(allOf("cairn a", "", "b")))
+	require.Equal(t, "cairn fs du home --admin 0a1b2c3d.2=https://node:9001", v.Command("cairn fs du home"))
 }
 
 func TestEveryRouteSaysWhoIsOfferedIt(t *testing.T) {

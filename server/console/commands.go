@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -13,7 +12,10 @@ import (
 // adminFlag returns the value of --admin. It has the cluster's ID, because a directory, a loopback
 // address or a short host name can mean another cluster wherever the command is pasted.
 func (v *visit) adminFlag() string {
-	return fmt.Sprintf("%.4x@%s", v.console.cfg.ClusterID, v.adminAddress())
+	if v.console.cfg.Identity == nil {
+		return v.adminAddress()
+	}
+	return v.console.cfg.Identity().Short() + "=" + v.adminAddress()
 }
 
 // adminAddress returns where commands find the admin API. Without TLS the browser is on the node or in a tunnel to

@@ -13,10 +13,12 @@ import (
 	"github.com/cairn-storage/cairn/server/console/ui"
 )
 
-var clusterID = []byte("\x0a\x1b\x2c\x3d and 12 more")
+func restoredTwice() client.ClusterIdentity {
+	return client.ClusterIdentity{ID: "0a1b2c3d4e5f60718293a4b5c6d7e8f9", Generation: 2}
+}
 
 func onLoopback() *visit {
-	return &visit{console: New(Config{Dir: "/srv/node a", ClusterID: clusterID}), r: httptest.NewRequest(http.MethodGet, "http://127.0.0.1:9001/", nil), operator: true}
+	return &visit{console: New(Config{Dir: "/srv/node a", Identity: restoredTwice}), r: httptest.NewRequest(http.MethodGet, "http://127.0.0.1:9001/", nil), operator: true}
 }
 
 func rendered(t *testing.T, v *visit, part templ.Component) string {
@@ -28,7 +30,7 @@ func rendered(t *testing.T, v *visit, part templ.Component) string {
 func TestCommandsOnLoopbackNameTheNodeDirectory(t *testing.T) {
 	v := onLoopback()
 	page := rendered(t, v, ui.Command("cairn fs delete f"))
-	require.Contains(t, page, "<code>cairn fs delete f --admin '0a1b2c3d@/srv/node a'</code>")
+	require.Contains(t, page, "<code>cairn fs delete f --admin '0a1b2c3d.2=/srv/node a'</code>")
 	require.Contains(t, page, "On the node that serves this console")
 	require.NotContains(t, rendered(t, v, ui.Command("cairn join - --once")), "On the node")
 }
@@ -51,10 +53,10 @@ func TestAnOutageIsNotRepeatedAsAdvice(t *testing.T) {
 
 func TestCommandsInMessagesNameTheCluster(t *testing.T) {
 	v := onLoopback()
-	const kit = "(umask 077; cairn offsite kit > kit.json --admin '0a1b2c3d@/srv/node a')"
+	const kit = "(umask 077; cairn offsite kit > kit.json --admin '0a1b2c3d.2=/srv/node a')"
 	for quoted, want := range map[string]string{
-		"cairn upgrade finalize":                    "cairn upgrade finalize --admin '0a1b2c3d@/srv/node a'",
-		"cairn restore accept":                      "cairn restore accept --admin '0a1b2c3d@/srv/node a'",
+		"cairn upgrade finalize":                    "cairn upgrade finalize --admin '0a1b2c3d.2=/srv/node a'",
+		"cairn restore accept":                      "cairn restore accept --admin '0a1b2c3d.2=/srv/node a'",
 		"cairn offsite kit > kit.json":              kit,
 		"(umask 077; cairn offsite kit > kit.json)": kit,
 		"cairn server --bootstrap":                  "cairn server --bootstrap",
@@ -65,5 +67,5 @@ func TestCommandsInMessagesNameTheCluster(t *testing.T) {
 		require.Contains(t, rendered(t, v, ui.Prose("run `"+quoted+"`")), "<code>"+want+"</code>")
 	}
 	v.operator = false
-	require.Contains(t, rendered(t, v, ui.Prose("ask for `cairn fs list`")), "<code>cairn fs list --admin 0a1b2c3d@http://127.0.0.1:9001</code>")
+	require.Contains(t, rendered(t, v, ui.Prose("ask for `cairn fs list`")), "<code>cairn fs list --admin 0a1b2c3d.2=http://127.0.0.1:9001</code>")
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/cairn-storage/cairn/account/audit"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/iam/analyzer"
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/internal/forwarded"
 	"github.com/cairn-storage/cairn/server/console/backend"
 	"github.com/cairn-storage/cairn/server/console/session"
@@ -20,7 +21,7 @@ import (
 type Config struct {
 	IAM        *iam.Service
 	ClusterKey [32]byte
-	ClusterID  []byte
+	Identity   func() client.ClusterIdentity // nil: commands have no ID
 	Region     string
 	Dir        string // the node's directory, as an absolute path
 	URL, S3URL string // the public addresses; empty: those of this node

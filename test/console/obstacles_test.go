@@ -133,7 +133,7 @@ func TestCommandsKeepWhatButtonsKeep(t *testing.T) {
 	require.Equal(t, map[string]string{"d/b": ""}, plain.files(t, ""))
 	shell(t, plain.preview(t, plain.on("copy", "", "d/"), "to", "e").Command)
 	require.Regexp(t, "STANDARD_IA.*arn:aws:kms", plain.see(t, plain.path+"/object?key=e/d/b").text())
-	require.Regexp(t, `\(umask 077; cairn offsite kit > kit.json --admin [0-9a-f]{8}@`+c.Admin+`\)`, plain.see(t, "/operations/backups").text())
+	require.Regexp(t, `\(umask 077; cairn offsite kit > kit.json --admin [0-9a-f]{8}=`+c.Admin+`\)`, plain.see(t, "/operations/backups").text())
 
 	home := c.root.newFilesystem(t, "home")
 	filesystem := strings.TrimSuffix(home.path, "/files")

@@ -46,7 +46,7 @@ func TestAServersCommandsLeaveOtherClustersAlone(t *testing.T) {
 
 	shell := other.shellFor(rootKey) // its CAIRN_ADMIN names the other cluster
 	command := own.preview(t, "/accounts/acme/delete").Command
-	onOtherHost := regexp.MustCompile(`@/.*/node a`).ReplaceAllLiteralString(command, "@"+other.Admin) // where the path leads to the other cluster
+	onOtherHost := regexp.MustCompile(`=/.*/node a`).ReplaceAllLiteralString(command, "="+other.Admin) // where the path leads to the other cluster
 	require.NotEqual(t, command, onOtherHost)
 	shell(t, onOtherHost+" 2>&1 | grep 'this command is for cluster'")
 	shell(t, command)

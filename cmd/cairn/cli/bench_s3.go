@@ -40,7 +40,7 @@ credentials file in the cluster's directory.`,
 				return usagef("--rounds and --clients must be at least 1, --keys at least 1000, and no value may be negative")
 			}
 			api, err := g.client()
-			if err != nil && (endpoint == "" && os.Getenv("AWS_ENDPOINT_URL") == "" || g.admin != "" || g.wantedID() != "") {
+			if err != nil && (endpoint == "" && os.Getenv("AWS_ENDPOINT_URL") == "" || g.admin != "" || g.wantsID()) {
 				return err
 			} else if err != nil {
 				api = &cluster{} // another store needs no cluster
@@ -167,6 +167,9 @@ func (g *global) benchEnv(endpoint string) (suite.Env, error) {
 // then what the cluster's directory says.
 func (g *global) benchClient(api *cluster, endpoint string) (*loadgen.S3, error) {
 	endpoint = cmp.Or(endpoint, os.Getenv("AWS_ENDPOINT_URL"), api.s3)
+	if endpoint != api.s3 && g.wantsID() {
+		return nil, g.rejectID("--endpoint or AWS_ENDPOINT_URL")
+	}
 	if endpoint == "" {
 		return nil, usagef("the S3 endpoint is unknown: use --endpoint or set AWS_ENDPOINT_URL")
 	}

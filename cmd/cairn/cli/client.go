@@ -40,10 +40,10 @@ func (g *global) locate(cs *contexts) (at, how string) {
 	_, noNode := os.Stat(filepath.Join(packageDir, "node.json"))
 	switch env := os.Getenv("CAIRN_ADMIN"); {
 	case g.admin != "":
-		_, at = splitClusterID(g.admin, cs)
+		_, at, _ = splitClusterID(g.admin, cs)
 		return at, "--admin"
 	case env != "":
-		_, at = splitClusterID(env, cs)
+		_, at, _ = splitClusterID(env, cs)
 		return at, "CAIRN_ADMIN"
 	case noDev == nil:
 	case cs.Current != "":

@@ -105,6 +105,10 @@ func (g *global) mount(ctx context.Context, f *mountFlags, source, dir string) e
 	if err := f.checkSource(source); err != nil {
 		return err
 	}
+	f.OnlyAdmin = g.wantsID()
+	if f.OnlyAdmin && len(f.Servers) > 0 {
+		return g.rejectID("--server")
+	}
 	f.Source, f.Dir, f.Args = source, dir, g.args
 	f.Stdin, f.Stdout, f.Stderr = g.in, g.out, g.err
 	f.FindFilesystem = func(ctx context.Context, name string) (*mountd.Target, error) { return g.mountTarget(ctx, f, name) }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 
@@ -38,6 +39,9 @@ func (g *global) mountTarget(ctx context.Context, f *mountFlags, name string) (t
 // findS3 returns the cluster's S3 endpoint and its directory.
 func (g *global) findS3() (endpoint, dir string, err error) {
 	api, err := g.client()
+	if g.wantsID() && (err != nil || api.s3 == "") {
+		return "", "", cmp.Or(err, usagef("the S3 endpoint is unknown: put the cluster's ID before the directory of a node that serves S3, or leave it out"))
+	}
 	if err != nil {
 		return "", "", usagef("the S3 endpoint is unknown: use --server or set AWS_ENDPOINT_URL; or %w", err)
 	}

@@ -55,7 +55,10 @@ To map a volume at boot, use the systemd unit cairn-volume@VOLUME.service.`,
 			if err := checkNotOfDriver("map", o.Name); err != nil {
 				return err
 			}
-			o.OnlyAdmin = g.wantedID() != ""
+			o.OnlyAdmin = g.wantsID()
+			if o.OnlyAdmin && (o.Server != "" || o.Profile != "" || len(o.Nodes) > 0) {
+				return g.rejectID("--server, --profile or --node")
+			}
 			if saved, _ := g.savedLogin(); saved != nil && !o.OnlyAdmin { // a worker reports the error
 				_ = os.Setenv("CAIRN_ADMIN", saved.Name) // `cairn context use` must not move the mapping
 			}

@@ -15,9 +15,13 @@ import (
 type selectedCluster struct{ *global }
 
 func (g selectedCluster) Connect() (*mapd.Admin, error) {
-	api, err := g.client()
-	if at := os.Getenv("CAIRN_ADMIN"); g.admin == "" && filepath.IsAbs(at) && exitCode(err) == exitUsage {
+	api, err := g.uncheckedClient()
+	_, at, _ := splitClusterID(os.Getenv("CAIRN_ADMIN"), &contexts{})
+	if g.admin == "" && filepath.IsAbs(at) && exitCode(err) == exitUsage {
 		err = store.Errorf(store.KindUnavailable, "find the cluster", "no server is running in %s", at)
+	}
+	if err == nil {
+		err = g.checkID(api)
 	}
 	if err != nil {
 		return nil, err
