@@ -3,12 +3,14 @@ package server
 import (
 	"encoding/hex"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
 
 	"github.com/cairn-storage/cairn/account/iam/oidc"
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/server/console"
 	"github.com/cairn-storage/cairn/server/gateway"
 )
@@ -16,6 +18,15 @@ import (
 func (s *Server) clusterIdentity() client.ClusterIdentity {
 	id, generation := s.node.ClusterIdentity()
 	return client.ClusterIdentity{ID: hex.EncodeToString(id), Generation: uint32(generation)}
+}
+
+// hostForOthers returns the advertised host, or an address of this host if that is loopback.
+func (s *Server) hostForOthers() string {
+	host := s.advertisedHost()
+	if host == "localhost" || net.ParseIP(host).IsLoopback() {
+		return config.HostAddress()
+	}
+	return host
 }
 
 func (s *Server) newConsole() (*console.Console, error) {
@@ -26,8 +37,8 @@ func (s *Server) newConsole() (*console.Console, error) {
 	}
 	cfg := console.Config{
 		Dir: dir, IAM: s.iam, ClusterKey: s.node.SigningKey(), Region: set.Region, Proxies: s.proxies, Dev: s.cfg.Dev != nil, Logger: s.cfg.Logger,
-		Identity: s.clusterIdentity,
-		URL:      strings.TrimSuffix(set.Console.URL, "/"), S3URL: strings.TrimSuffix(set.Console.S3URL, "/"),
+		Identity: s.clusterIdentity, Host: s.hostForOthers(),
+		URL: strings.TrimSuffix(set.Console.URL, "/"), S3URL: strings.TrimSuffix(set.Console.S3URL, "/"),
 	}
 	if o := set.Console; o.Issuer != "" {
 		cfg.OIDC = &console.OIDC{

@@ -24,9 +24,9 @@ func hostName() string {
 	return name[:min(len(name), 63)]
 }
 
-// hostAddress returns the address at which other hosts most likely reach this one: that of the
+// HostAddress returns the address at which other hosts most likely reach this one: that of the
 // interface with the default route, else that of any interface, else loopback. It prefers IPv4.
-func hostAddress() string {
+func HostAddress() string {
 	interfaces, _ := net.Interfaces()
 	routed := defaultRoute()
 	if i := slices.IndexFunc(interfaces, func(x net.Interface) bool { return x.Name == routed }); i > 0 {
@@ -73,7 +73,7 @@ func (c *Config) completeAddresses() {
 	switch {
 	case err != nil:
 	case c.Advertise == "" && isWildcard(host):
-		c.Advertise = net.JoinHostPort(hostAddress(), port)
+		c.Advertise = net.JoinHostPort(HostAddress(), port)
 	case c.Advertise == "":
 		c.Advertise = c.Listen
 	case incomplete != nil && !isPort(c.Advertise) && (!strings.Contains(c.Advertise, ":") || net.ParseIP(c.Advertise) != nil):

@@ -51,14 +51,29 @@ func (c *Console) Signpost(admin string) http.Handler {
 	})
 }
 
-// s3Endpoint returns the public URL of S3, or else this node's under the name that the browser uses.
+// s3Endpoint returns the public URL of S3, or else this node's, under the browser's name for it if that is safe.
 // A node without S3 gives a name that never resolves, because an empty one would mean Amazon.
 func (v *visit) s3Endpoint() string {
 	at := v.console.s3URL.Load()
 	if at == nil || v.console.cfg.S3URL != "" {
 		return cmp.Or(v.console.cfg.S3URL, "https://S3-ADDRESS.invalid")
 	}
+	if v.mayBeTunneled() {
+		return (*at)(cmp.Or(v.console.cfg.Host, "localhost"))
+	}
 	return (*at)(hostOf(v.r))
+}
+
+// mayBeTunneled reports whether the browser's "localhost" may be another host than the node. Its S3
+// port can then belong to another cluster.
+func (v *visit) mayBeTunneled() bool {
+	return !v.console.cfg.Dev && isLoopback(hostOf(v.r)) && forwarded.FromThisHost(v.r)
+}
+
+// s3OnlyOnNode reports whether the S3 address of commands is right only on the node itself.
+func (v *visit) s3OnlyOnNode() bool {
+	u, err := url.Parse(v.s3Endpoint())
+	return err == nil && v.mayBeTunneled() && isLoopback(u.Hostname())
 }
 
 var apiPath = regexp.MustCompile(`^/(v\d+|debug|metrics|healthz|readyz)(/|$)`)

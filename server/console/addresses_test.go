@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -38,5 +39,21 @@ func TestCommandsNameTheCluster(t *testing.T) {
 func TestEveryRouteSaysWhoIsOfferedIt(t *testing.T) {
 	for _, route := range Routes() {
 		require.True(t, route.Operator || route.offer != nil, route.Path)
+	}
+}
+
+func TestCommandsThroughATunnelDoNotNameLocalhost(t *testing.T) {
+	for _, x := range []struct{ peer, advertised, bound, want string }{
+		{"127.0.0.1:1", "node.example", "", "node.example"},
+		{"127.0.0.1:1", "node.example", "127.0.0.1", "127.0.0.1"},
+		{"172.17.0.1:1", "node.example", "", "localhost"}, // a container's published ports
+	} {
+		v := &visit{console: New(Config{Host: x.advertised}), r: httptest.NewRequest(http.MethodGet, "http://localhost:9001/", nil)}
+		v.r.RemoteAddr = x.peer
+		v.console.UseAWS(http.NotFoundHandler(), func(host string) string { return "http://" + cmp.Or(x.bound, host) + ":9000" })
+		require.Equal(t, "http://"+x.want+":9000", v.s3Endpoint())
+		if x.bound != "" {
+			require.Contains(t, v.Where("aws s3 ls"), "Only on the node")
+		}
 	}
 }

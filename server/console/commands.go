@@ -96,6 +96,8 @@ func (v *visit) Quoted(text string) string {
 // Where implements [ui.Viewer].
 func (v *visit) Where(text string) string {
 	switch at := v.adminAddress(); {
+	case awsProgram.MatchString(text) && v.s3OnlyOnNode():
+		return "Only on the node that serves this console: elsewhere, this address can be another cluster’s."
 	case !needsOperator(text) || v.console.cfg.Dev:
 		return ""
 	case forwarded.Secure(v.r):

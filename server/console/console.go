@@ -24,6 +24,7 @@ type Config struct {
 	Identity   func() client.ClusterIdentity // nil: commands have no ID
 	Region     string
 	Dir        string // the node's directory, as an absolute path
+	Host       string // where other hosts reach the node
 	URL, S3URL string // the public addresses; empty: those of this node
 	Proxies    forwarded.Proxies
 	OIDC       *OIDC // nil: only access keys sign in
