@@ -22,10 +22,10 @@ func (t *table) noteSpace(d placement.Disk, live *root.Live, old *table) {
 	if !d.Admin.Counted() {
 		return // its slots are rebuilt on other disks
 	}
-	switch beat := live.Disk(d.ID); {
+	// Neither silence nor a new leader of the root group makes room: the disk may come back full.
+	switch beat := live.LastKnown(d.Node).Disk(d.ID); {
 	case beat == nil:
-		// A new leader of the root group has no heartbeats yet. That makes no room.
-		// Once its node is down, the disk counts like any that is down, as it does in the status.
+		// Its node is starting, or runs without it. Once that node is down, so is the disk, as in the status.
 		if state, _ := live.Node(d.Node); old != nil && old.full[d.ID] && state != root.Down {
 			t.full[d.ID] = true
 		}

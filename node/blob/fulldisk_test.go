@@ -130,3 +130,17 @@ func TestADiskStaysFullWithoutAHeartbeat(t *testing.T) {
 		require.NoError(t, put())
 	})
 }
+
+// A node that was idle while the disk filled has no table that remembers it.
+func TestADiskStaysFullWhileItsNodeIsDown(t *testing.T) {
+	b := newBench(t, 2)
+	b.reportFirst(&pb.DiskBeat{Health: uint32(data.Full)})
+	ofNewLeader := &pb.HeartbeatReply{}
+	for i := uint32(2); i <= 6; i++ {
+		ofNewLeader.Nodes = append(ofNewLeader.Nodes, &pb.NodeLiveness{Node: i})
+		ofNewLeader.Disks = append(ofNewLeader.Disks, &pb.DiskBeat{Disk: i})
+	}
+	b.live.Set(ofNewLeader, time.Now())
+	_, err := b.Put(t.Context(), owner, store.ClassStandard, b.payload(placement.SmallBlob))
+	require.Equal(t, store.KindNoSpace, store.KindOf(err), "%v", err)
+}

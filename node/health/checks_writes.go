@@ -65,7 +65,10 @@ func findRejectedWrites(v *view) []Condition {
 		What: "new data cannot be written: too few disks accept writes",
 		Next: "bring back the nodes and disks that are down or hung, or add new ones",
 	}
+	hidden := findHiddenFullDisks(v)
 	switch {
+	case len(hidden) > 0:
+		c.Next = "see the condition disk-full of " + hidden[0].Affected[0]
 	case v.outlook.TakesDataGivenRoom():
 		c.Next = "delete data, or add disks beside the full ones"
 	case v.outlook.OutlivedItsCodes():
@@ -73,7 +76,7 @@ func findRejectedWrites(v *view) []Condition {
 		c.Next = "bring back the disks that are marked out, or add new nodes; to go on with those that are left, run `cairn plan`, then `cairn apply`"
 	}
 	c.Next = v.reopenFirst() + c.Next
-	return []Condition{c}
+	return append(hidden, c)
 }
 
 // Serving returns an error if some metadata or data of the standard class cannot be read or, with

@@ -21,7 +21,7 @@ type NodeRecord struct {
 // Disk returns the last report on one of the node's disks, or nil.
 func (r NodeRecord) Disk(id placement.DiskID) *pb.DiskBeat { return r.disks[id] }
 
-// LastKnown describes a node for the status. A new leader starts without heartbeats, so a node keeps
+// LastKnown describes a node across leaders. A new leader starts without heartbeats, so a node keeps
 // its earlier state until that leader hears it, or has missed it for the usual periods.
 func (l *Live) LastKnown(id placement.NodeID) NodeRecord {
 	l.mu.RLock()
