@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"time"
-
-	"github.com/cairn-storage/cairn/placement"
 )
 
 func okRoot(v *view) string {
@@ -159,13 +157,20 @@ func okMetaDisk(*view) string { return "every metadata disk has free space" }
 
 func findMetaDisk(v *view) (out []Condition) {
 	for _, n := range v.Nodes {
-		if r := v.Reports[placement.NodeID(n.Id)]; v.answers(placement.NodeID(n.Id)) && r.MetaFull {
-			out = append(out, Condition{
-				Name: "metadata-disk-full", Severity: Critical, Affected: []string{n.Name}, Stops: true,
-				What: fmt.Sprintf("the metadata disk of %s is down to its reserved space: its replicas accept only deletes", n.Name),
-				Next: "free or add space on the filesystem that holds the node's directory",
-			})
+		if !v.ReportOf(n.Id).GetMetaFull() {
+			continue
 		}
+		stopped := func(g Group) bool { return g.outOfRoom() && slices.Contains(g.full, n.Id) }
+		effect := "its replicas do not lead, and stop when that space is used up"
+		if slices.ContainsFunc(v.Metadata.Groups, stopped) {
+			effect = "too few replicas have room, so only deletes are accepted"
+		}
+		out = append(out, Condition{
+			Name: "metadata-disk-full", Severity: Critical, Affected: []string{n.Name},
+			Stops: slices.ContainsFunc(v.dataGroups(), stopped),
+			What:  fmt.Sprintf("the metadata disk of %s is down to its reserved space: %s", n.Name, effect),
+			Next:  "free or add space on the filesystem that holds the node's directory",
+		})
 	}
 	return out
 }

@@ -96,8 +96,9 @@ func (v *view) forecastNodes(readable []failure, atBest placement.Margin) (phras
 		event = v.another("node")
 	}
 	// The outcome depends on which nodes fail, unless they all vote and a single node tips the balance.
+	// A full voter completes a majority for as long as its reserve lasts.
 	outcome := "may become"
-	if stop.nodes > 0 && v.Metadata.writes.After[stop.zones] < stop.nodes && len(v.Metadata.Groups[0].voters) == len(v.Nodes) {
+	if stop.nodes > 0 && v.Metadata.majority.After[stop.zones] < stop.nodes && len(v.Metadata.Groups[0].voters) == len(v.Nodes) {
 		outcome = "becomes"
 	}
 	phrases = append(phrases, fmt.Sprintf("if %s %s, %s %s read-only", event, byCount(stop.zones+stop.nodes, "fails", "fail"), subject, outcome))

@@ -138,6 +138,8 @@ func (v *view) exceptions() (phrases []string) {
 		return c.is("no-root-quorum", "root-silent", "group-time-ahead")
 	}) {
 		phrases = append(phrases, sharedWords["no-root-quorum"])
+	} else if slices.ContainsFunc(v.Metadata.Groups, func(g Group) bool { return g.ID == 0 && g.outOfRoom() }) {
+		phrases = append(phrases, "buckets, accounts and nodes cannot be added")
 	}
 	var classes []string
 	for i, p := range v.Data.Policies {

@@ -106,7 +106,7 @@ type Metadata struct {
 	// MajorityZone holds the majority of the voters of every group, in a cluster of two zones.
 	MajorityZone string `json:"majority_zone,omitempty"`
 
-	reads, writes placement.Margin // that all groups survive
+	reads, writes, majority placement.Margin // that all groups survive
 }
 
 // Group is a Raft group.
@@ -125,6 +125,8 @@ type Group struct {
 	voters        []uint32
 	leader        *pb.ReplicaReport // nil if none responds
 	writes, reads placement.Margin  // what leaves a majority, and what leaves a read quorum
+	majority      placement.Margin  // what leaves a majority if full and lagging voters count too
+	full          []uint32          // the voters that report a full disk
 }
 
 // Replica is one voter of a group.

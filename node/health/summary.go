@@ -60,7 +60,7 @@ func writeClause(s *Status, m placement.Margin) string {
 		return ""
 	case voters < nodes-1 || s.Metadata.writes.Disks < 0 || !takesData(nodes-1):
 		return "; fewer losses may leave it read-only"
-	case voters < nodes:
+	case s.Metadata.majority.After[z] < nodes:
 		return "; the last of these losses leaves it read-only"
 	}
 	return "; the last of these losses may leave it read-only"

@@ -34,6 +34,7 @@ func (f *Facts) metadata(loss Loss) Metadata {
 		g := f.group(row, loss)
 		if i == 0 {
 			weakest, m.reads, m.writes, m.MajorityZone = g, g.shown(), g.writes, g.MajorityZone
+			m.majority = g.majority
 		}
 		if g.shown().Below(weakest.shown()) || g.shown() == weakest.shown() && g.writes.Below(weakest.writes) {
 			weakest = g
@@ -42,6 +43,7 @@ func (f *Facts) metadata(loss Loss) Metadata {
 			m.MajorityZone = ""
 		}
 		m.Margin, m.reads, m.writes = weakest.Margin, m.reads.And(g.shown()), m.writes.And(g.writes)
+		m.majority = m.majority.And(g.majority)
 		m.Groups = append(m.Groups, g)
 	}
 	return m
@@ -63,6 +65,9 @@ func (f *Facts) group(row *pb.GroupRow, loss Loss) Group {
 		if !slices.Contains(g.voters, node) || slices.Contains(loss.Nodes, node) {
 			r.fitness = absent
 		}
+		if slices.Contains(g.voters, node) && f.ReportOf(node).GetMetaFull() {
+			g.full = append(g.full, node)
+		}
 		g.Replicas = append(g.Replicas, r)
 	}
 	f.judge(&g)
@@ -80,6 +85,7 @@ func (f *Facts) judge(g *Group) {
 	g.Quorum = voting >= majority
 	g.Readable = voting >= forReads
 	g.writes = f.VoterMargin(g.atLeast(takesWrite), majority)
+	g.majority = f.VoterMargin(g.atLeast(votes), majority)
 	g.reads = f.VoterMargin(g.atLeast(holdsData), forReads)
 	g.Margin = quorumWords(g.shown())
 	if len(g.voters) == 1 && g.reads.Disks == 0 && f.ReportOf(g.voters[0]).GetMetaMirrored() {
@@ -132,6 +138,12 @@ func (g *Group) KeepsReads() bool { return g.reads.Disks >= 0 }
 
 // KeepsWrites reports whether a majority of the voters is caught up and can write.
 func (g *Group) KeepsWrites() bool { return g.writes.Disks >= 0 }
+
+// outOfRoom reports whether the group is known to accept only deletes, because half of its voters
+// are full. Its leader also counts those that were full when they went silent.
+func (g *Group) outOfRoom() bool {
+	return g.leader.GetOutOfRoom() || len(g.full) > 0 && 2*len(g.full) >= len(g.voters)
+}
 
 // Voters returns how many voters the group has, and how many of them are caught up and can write.
 func (g *Group) Voters() (all, writing int) { return len(g.voters), len(g.atLeast(takesWrite)) }

@@ -49,6 +49,9 @@ func (g *Group) majorityHasRoom() bool {
 	return margin > 0
 }
 
+// OutOfRoom reports whether this replica leads, and takes only commands that free space.
+func (g *Group) OutOfRoom() bool { return g.IsLeader() && !g.majorityHasRoom() }
+
 // successor returns the furthest of the other voters that answer and have room, or 0.
 func (g *Group) successor() (node placement.NodeID) {
 	var furthest uint64

@@ -66,3 +66,35 @@ func TestFullMajorityKeepsItsLeader(t *testing.T) {
 		}
 	})
 }
+
+// A full follower completes a majority, unless the voter that is down was full too.
+func TestFullFollowerBesideOneThatIsDown(t *testing.T) {
+	for _, wasFull := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newCluster(t, 3)
+			defer c.close()
+			c.startAll()
+			leader := c.leader()
+			var followers []*testNode
+			for _, n := range c.nodes {
+				if n != leader {
+					followers = append(followers, n)
+				}
+			}
+			followers[0].setFree(30)
+			if wasFull {
+				followers[1].setFree(30)
+			}
+			time.Sleep(2 * tendInterval)
+			c.stop(followers[1])
+			time.Sleep(2 * tendInterval)
+			_, err := c.do(Command{Data: []byte("add a")})
+			require.Equal(t, wasFull, leader.g.OutOfRoom())
+			if wasFull {
+				require.Equal(t, store.KindNoSpace, store.KindOf(err))
+			} else {
+				require.NoError(t, err)
+			}
+		})
+	}
+}
