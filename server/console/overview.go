@@ -129,12 +129,19 @@ func showNode(v *visit) (*ui.Page, error) {
 	return nil, notFound("The node " + v.part("node"))
 }
 
-func (v *visit) nodePage(n client.Node, age any) *ui.Page {
+// shardsKnown tells a count of 0 from none: a disk that hangs or has stopped may not be able to count.
+func shardsKnown(d client.Disk) bool {
+	return d.Shards > 0 || d.Health == "healthy" || d.Health == "slow"
+}
+
+func nodeDisks(n client.Node) *ui.Table {
 	disks := ui.NewTable("The node has no disks. Add one with cairn disk add.", "Disk", "State", "Class", "Used", ">Shards", ">Damaged", "")
 	for _, d := range n.Disks {
 		var used, shards, damaged any = "Unknown", "Unknown", "Unknown"
 		if ui.UsageKnown(d) && n.Reachable {
 			used = []any{ui.Bytes(d.Used) + " of " + ui.Bytes(d.Bytes), ui.Meter(fmt.Sprint("Use of disk ", d.ID), float64(d.Used), float64(d.Used+d.Free))}
+		}
+		if shardsKnown(d) && n.Reachable {
 			shards = ui.Count(d.Shards)
 			damaged = ui.Count(d.BadShards)
 		}
@@ -146,6 +153,10 @@ func (v *visit) nodePage(n client.Node, age any) *ui.Page {
 			used, shards, damaged, buttons(fmt.Sprint("disk ", d.ID),
 				link("What if", href("/what-if", "without", ui.DiskName(d))), link("Drain", href("/operations", "drain", fmt.Sprint(d.ID)))))
 	}
+	return disks
+}
+
+func (v *visit) nodePage(n client.Node, age any) *ui.Page {
 	groups := fmt.Sprint("Member of ", len(n.Replicas)) + when(n.Reachable, fmt.Sprint(", leader of ", len(n.Leads)))
 	facts := ui.Card{Title: "Node", Body: ui.Facts(
 		"State", []any{badge(ui.NodeState(n)), ui.Muted(ui.Sentence(n.Error))}, "Zone", n.Zone, "Started", when[any](n.Started != nil, n.Started), "Release", n.Build,
@@ -165,7 +176,7 @@ func (v *visit) nodePage(n client.Node, age any) *ui.Page {
 	return &ui.Page{
 		Title: "Node " + n.Name, Trail: []ui.Link{link("Overview", "/")}, Refresh: liveEvery,
 		Actions: []ui.Link{link("What if it fails?", href("/what-if", "without", n.Name)), link("Drain", href("/operations", "drain", n.Name))},
-		Body:    []any{age, ui.Columns(facts, stop), ui.Card{Title: "Disks", Body: disks}},
+		Body:    []any{age, ui.Columns(facts, stop), ui.Card{Title: "Disks", Body: nodeDisks(n)}},
 	}
 }
 

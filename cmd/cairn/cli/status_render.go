@@ -104,12 +104,17 @@ func renderNode(w *tabwriter.Writer, s *client.Status, zone string, n client.Nod
 		if n.Reachable && d.Health != "unknown" && d.Used+d.Free > 0 {
 			used = diskUse(d)
 		}
-		if n.Reachable && (d.Health != "unknown" || d.Shards > 0) {
+		if n.Reachable && shardsKnown(d) {
 			shards = fmt.Sprint(d.Shards)
 		}
 		fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s\t%s\t%s\n", head, d.ID, health, used, size(d.Bytes), shards, leads)
 		head, leads = "\t\t\t", ""
 	}
+}
+
+// shardsKnown tells a count of 0 from none: a disk that hangs or has stopped may not be able to count.
+func shardsKnown(d client.Disk) bool {
+	return d.Shards > 0 || d.Health == "healthy" || d.Health == "slow"
 }
 
 // diskHealth does not call a disk healthy on the word of its node's last heartbeat.

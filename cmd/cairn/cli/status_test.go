@@ -82,6 +82,15 @@ func TestNodeThatHasJustStoppedShowsNoFigures(t *testing.T) {
 	require.Contains(t, diskListing.row(&disk), "unknown\tssd\t?")
 }
 
+func TestHungDiskShowsNoShardCount(t *testing.T) {
+	f := newStory(t)
+	report := f.Reports[2]
+	report.Stalls = []*pb.StallReport{{Disk: report.Disks[0].Disk, ForMs: 10_000}}
+	report.Disks = report.Disks[1:]
+	text := renderStatus(overWire[*client.Status](t, health.Compute(f.Facts)), false)
+	require.Regexp(t, `(?m) hung .*iB +\?( |$)`, text)
+}
+
 // overWire returns a server-side value as the client decodes it.
 func overWire[T any](t *testing.T, v any) (decoded T) {
 	b, err := json.Marshal(v)
