@@ -85,10 +85,10 @@ func restoreVersion(v *visit) (*action, error) {
 		return nil, err
 	}
 	current := o.at("")
-	check := func() error { return cmp.Or(o.checkKeepsOtherVersions(), current.checkEncryptable(head)) }
+	check := func() error { return cmp.Or(o.checkKeepsOtherVersions(), o.checkEncryptable(current, head)) }
 	return &action{
 		title: "Restore the version", back: current.back(),
-		intro: ui.P("A copy of the version from ", head.LastModified, " becomes the current one. All other versions stay."),
+		intro: ui.P("A copy of the version from ", head.LastModified, " becomes the current one. All other versions stay. The copy does not get the version’s ACL, retention or legal hold."),
 		plan: fixed(step{
 			command: when(check() == nil, o.copyCommand(current, head, true)),
 			done:    "Restored the version " + o.version + ".", check: check, timeout: bulkTime,

@@ -156,9 +156,14 @@ func (o object) copyTo(ctx context.Context, to object, head *s3.HeadObjectOutput
 	if aws.ToInt64(head.ContentLength) > maxCopy {
 		return o.copyInParts(ctx, to, head, free)
 	}
+	kmsContext, err := o.encryptionContext(head)
+	if err != nil {
+		return nil, err
+	}
 	out, err := o.S3.CopyObject(ctx, &s3.CopyObjectInput{
 		Bucket: &to.bucket, Key: &to.key, CopySource: aws.String(o.source()), CopySourceIfMatch: head.ETag, IfNoneMatch: free,
 		StorageClass: head.StorageClass, SSEKMSKeyId: head.SSEKMSKeyId, ServerSideEncryption: when(head.SSEKMSKeyId != nil, head.ServerSideEncryption),
+		SSEKMSEncryptionContext: optional(kmsContext),
 		WebsiteRedirectLocation: head.WebsiteRedirectLocation,
 	})
 	if err != nil {
@@ -173,6 +178,10 @@ func (o object) copyTo(ctx context.Context, to object, head *s3.HeadObjectOutput
 var errUnconfirmed = &refusal{http.StatusServiceUnavailable, "S3 did not confirm the copy."}
 
 func (o object) beginCopy(ctx context.Context, to object, head *s3.HeadObjectOutput) (*s3.CreateMultipartUploadOutput, error) {
+	kmsContext, err := o.encryptionContext(head)
+	if err != nil {
+		return nil, err
+	}
 	tagged, err := o.S3.GetObjectTagging(ctx, &s3.GetObjectTaggingInput{Bucket: &o.bucket, Key: &o.key, VersionId: optional(o.version)})
 	if err != nil {
 		return nil, err
@@ -187,6 +196,7 @@ func (o object) beginCopy(ctx context.Context, to object, head *s3.HeadObjectOut
 		ContentType: head.ContentType, ContentEncoding: head.ContentEncoding, ContentLanguage: head.ContentLanguage,
 		ContentDisposition: head.ContentDisposition, CacheControl: head.CacheControl, WebsiteRedirectLocation: head.WebsiteRedirectLocation,
 		StorageClass: head.StorageClass, SSEKMSKeyId: head.SSEKMSKeyId, ServerSideEncryption: when(head.SSEKMSKeyId != nil, head.ServerSideEncryption),
+		SSEKMSEncryptionContext: optional(kmsContext),
 	})
 }
 

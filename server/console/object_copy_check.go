@@ -80,18 +80,7 @@ func (r *relocation) copiedTags(from object) ([]types.Tag, error) {
 	if r.renames() && !isFolder(from.key) {
 		return nil, nil
 	}
-	tagged, err := r.inspector().Tagged(r.ctx, r.source, from.key) // HEAD tells only those who may read the tags
-	if err != nil || !tagged {
-		return nil, err
-	}
-	if err := from.needs("s3:GetObjectTagging"); err != nil {
-		return nil, err
-	}
-	out, err := r.S3.GetObjectTagging(r.ctx, &s3.GetObjectTaggingInput{Bucket: &from.bucket, Key: &from.key})
-	if err != nil {
-		return nil, err
-	}
-	return out.TagSet, nil
+	return from.tags()
 }
 
 // checkWritable finds the obstacles that depend on the object's name and attributes.
@@ -101,17 +90,21 @@ func (r *relocation) checkWritable(e entry, head *s3.HeadObjectOutput, tags []ty
 	case r.destination.Exposed():
 		return r.checkFile(e, head, tags)
 	case !r.renames() || e.isMarker():
-		return to.checkEncryptable(head)
+		return from.checkEncryptable(to, head)
 	case head.SSEKMSKeyId != nil:
 		return to.keyProblem(r.inspector().CheckRewrap(r.asUser(), to.bucket, from.key, to.key))
 	}
 	return nil
 }
 
-// checkEncryptable fails if the object cannot be written as a copy of head, because of its KMS key.
-func (o object) checkEncryptable(head *s3.HeadObjectOutput) error {
+// checkEncryptable fails if a copy of the object cannot be written because of its KMS key.
+func (o object) checkEncryptable(to object, head *s3.HeadObjectOutput) error {
+	kmsContext, err := o.encryptionContext(head)
+	if err != nil {
+		return err
+	}
 	inParts := aws.ToInt64(head.ContentLength) > maxCopy
-	return o.keyProblem(o.inspector().CheckEncryption(o.asUser(), o.bucket, o.key, aws.ToString(head.SSEKMSKeyId), inParts))
+	return to.keyProblem(o.inspector().CheckEncryption(o.asUser(), to.bucket, to.key, aws.ToString(head.SSEKMSKeyId), kmsContext, inParts))
 }
 
 func (o object) keyProblem(err error) error {

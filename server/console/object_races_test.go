@@ -2,6 +2,7 @@ package console
 
 import (
 	"context"
+	"encoding/base64"
 	"io"
 	"log/slog"
 	"net/http"
@@ -190,7 +191,28 @@ func TestACopyInPartsNeedsToDecrypt(t *testing.T) {
 	require.NoError(t, err)
 	x.who.CanonicalID = there.Owner
 	x.who.Principal = &iam.Principal{Policies: []iam.Source{{Policy: denial}}}
+	from := object{x.visit, "here", "k", ""}
 	to := object{x.visit, "there", "k", ""}
-	require.NoError(t, to.checkEncryptable(&s3.HeadObjectOutput{ContentLength: aws.Int64(maxCopy)}))
-	require.ErrorContains(t, to.checkEncryptable(&s3.HeadObjectOutput{ContentLength: aws.Int64(maxCopy + 1)}), "kms:Decrypt")
+	require.NoError(t, from.checkEncryptable(to, &s3.HeadObjectOutput{ContentLength: aws.Int64(maxCopy)}))
+	require.ErrorContains(t, from.checkEncryptable(to, &s3.HeadObjectOutput{ContentLength: aws.Int64(maxCopy + 1)}), "kms:Decrypt")
+}
+
+func TestACopyInPartsKeepsTheEncryptionContext(t *testing.T) {
+	x := newRace(t)
+	from := object{x.visit, "here", "k", ""}
+	to := object{x.visit, "there", "k", ""}
+	kmsContext := base64.StdEncoding.EncodeToString([]byte(`{"dept":"hr"}`))
+	request := &s3.PutObjectInput{Bucket: &from.bucket, Key: &from.key, Body: strings.NewReader("1"), ServerSideEncryption: "aws:kms", SSEKMSEncryptionContext: &kmsContext}
+	require.NoError(t, failure(x.S3.PutObject(x.ctx, request)))
+	head, err := from.head()
+	require.NoError(t, err)
+	require.NoError(t, failure(from.copyInParts(x.ctx, to, head, nil)))
+	head, err = to.head()
+	require.NoError(t, err)
+	kept, err := to.encryptionContext(head)
+	require.NoError(t, err)
+	require.Equal(t, kmsContext, kept)
+
+	x.put("there", "newer")
+	require.ErrorContains(t, failure(to.encryptionContext(head)), "replaced")
 }

@@ -61,7 +61,7 @@ func (o object) checkUnlocked() error {
 	return nil
 }
 
-const kept = "Objects keep their metadata, tags, class and KMS key. Their ACLs may be lost, and old versions stay where they are."
+const kept = "Objects keep their metadata, tags, class, KMS key and encryption context. Their ACLs may be lost, and old versions stay where they are."
 
 func copyObjects(v *visit, s selection) (*action, error) { return v.relocationForm("Copy", s), nil }
 func moveObjects(v *visit, s selection) (*action, error) { return v.relocationForm("Move", s), nil }
@@ -74,6 +74,7 @@ func (v *visit) relocationForm(title string, s selection) *action {
 	}
 	return &action{
 		title: title, intro: ui.P(kept, " Without a KMS key they are encrypted as their new bucket says, and in an exposed filesystem not at all.",
+			when(!move, " Copies do not get the retention or legal hold of their originals."),
 			when(move && v.isExposed(v.part("bucket")), " The originals are files of a filesystem, and disappear from its mounts too.")),
 		fields: []ui.Field{filled(needed("bucket", "To the bucket", ""), v.part("bucket"), v.bucketNames()...), folderField(s.folder), taken, positionField},
 		plan: func(in *input) step {

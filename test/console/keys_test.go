@@ -1,6 +1,7 @@
 package console
 
 import (
+	"encoding/base64"
 	"regexp"
 	"testing"
 
@@ -55,5 +56,36 @@ func TestCopiesCheckTheKeysThatTheyNeed(t *testing.T) {
 			c.root.act(t, key+change)
 			refuses(t, c.root, "KMS key", plain.on("copy", "", "d/"), "bucket", "vault", "to", change)
 		})
+	}
+}
+
+func TestCopiesKeepTheEncryptionContext(t *testing.T) {
+	c := start(t, oneNode...)
+	b := c.root.newBucket(t, "staff", "versioning", "on")
+	c.root.newBucket(t, "other")
+	denial := func(action string) string {
+		return `{"Effect": "Deny", "Action": "` + action + `", "Resource": "*", "Condition": {"StringEquals": {"kms:EncryptionContext:dept": "hr"}}}`
+	}
+	all := statement("Allow", "*", "s3:*", "kms:*")
+	outsider := c.sdkFor(c.root.keyWith(t, "outsider", all, denial("kms:Decrypt")))
+	reader := c.root.userWith(t, "reader", all, denial("kms:GenerateDataKey"))
+	kmsContext := base64.StdEncoding.EncodeToString([]byte(`{"dept":"hr"}`))
+	put, err := c.sdk().PutObject(t.Context(), &s3.PutObjectInput{Bucket: new("staff"), Key: new("a"), ServerSideEncryption: "aws:kms", SSEKMSEncryptionContext: &kmsContext})
+	require.NoError(t, err)
+
+	for _, action := range []struct {
+		path, bucket, key string
+		pairs             []string
+	}{
+		{b.on("copy", "", "a"), "staff", "to/a", []string{"to", "to"}},
+		{b.on("rename", "", "a"), "staff", "b", []string{"name", "b"}},
+		{b.on("move", "", "b"), "other", "b", []string{"bucket", "other"}},
+		{at(b.path+"/object/restore", "key", "a", "version", *put.VersionId), "staff", "a", nil},
+	} {
+		assert.Empty(t, b.preview(t, action.path, action.pairs...).Command, action.path)
+		reader.refuses(t, "Nothing was changed.*kms:GenerateDataKey", action.path, action.pairs...)
+		b.act(t, action.path, action.pairs...)
+		request := &s3.GetObjectInput{Bucket: &action.bucket, Key: &action.key}
+		assert.ErrorContains(t, failure(outsider.GetObject(t.Context(), request)), "kms:Decrypt", action.path)
 	}
 }

@@ -18,7 +18,8 @@ import (
 )
 
 // Inspector reads the state that would make a request fail, which the user's policies may hide.
-// It checks no permission, so use its results only to warn, to reject an action, or to leave one out.
+// It checks no permission, so use its results only to warn, to reject an action, to leave one out,
+// or to keep an object's protection.
 type Inspector struct {
 	iam   *iam.Service
 	files *catalog.Catalog
@@ -66,13 +67,24 @@ func (i *Inspector) Bucket(ctx context.Context, name string) (Bucket, error) {
 	return Bucket{Owner: b.Owner, Filesystem: (&catalog.Filesystem{NS: d.FS}).ID(), dir: d.Dir}, nil
 }
 
-// Tagged reports whether the current version of an object has tags.
-func (i *Inspector) Tagged(ctx context.Context, b Bucket, key string) (bool, error) {
+// Record returns a version of an object, or the current one if version is empty. That of a file is
+// empty: a file has no tags, lock or key.
+func (i *Inspector) Record(ctx context.Context, b Bucket, key, version string) (_ *objects.Record, err error) {
 	if b.Exposed() {
-		return false, nil
+		return &objects.Record{}, nil
 	}
-	record, err := i.meter.Objects.Head(ctx, b.ns, key)
-	return err == nil && len(record.Tags) > 0, err
+	var window objects.Window
+	if version != "" {
+		window.Of, err = objects.ParseVersionID(version)
+	}
+	if err != nil {
+		return nil, err
+	}
+	object, err := i.meter.Objects.Get(ctx, b.ns, key, window)
+	if err != nil {
+		return nil, err
+	}
+	return &object.Record, nil
 }
 
 // NullVersion returns the internal ID of a key's version null, and whether that is the current one.

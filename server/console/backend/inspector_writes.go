@@ -17,9 +17,9 @@ import (
 // These checks run the steps of S3 that can reject a write, and discard their results. Those of keys
 // act for the caller in their context.
 
-// CheckEncryption fails if a new object cannot be encrypted under a KMS key, or without one under the
-// bucket's default. An upload in parts also decrypts.
-func (i *Inspector) CheckEncryption(ctx context.Context, bucket, key, kmsKey string, inParts bool) error {
+// CheckEncryption fails if a new object cannot be encrypted under a KMS key and context, or without a
+// key under the bucket's default. An upload in parts also decrypts.
+func (i *Inspector) CheckEncryption(ctx context.Context, bucket, key, kmsKey, kmsContext string, inParts bool) error {
 	b, err := i.meter.Buckets.Lookup(ctx, bucket)
 	if store.Is(err, store.KindNotFound) {
 		return nil // it has no key; S3 reports that it is missing
@@ -35,6 +35,7 @@ func (i *Inspector) CheckEncryption(ctx context.Context, bucket, key, kmsKey str
 	if kmsKey != "" {
 		h.Set(sse.Header, "aws:kms")
 		h.Set(sse.Header+"-Aws-Kms-Key-Id", kmsKey)
+		h.Set(sse.Header+"-Context", kmsContext)
 	}
 	choice, err := sse.Choose(h, func() bool { return true }, config)
 	if err != nil || choice.Mode != sse.KMS {
