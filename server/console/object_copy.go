@@ -127,6 +127,9 @@ func (r *relocation) relocate(e entry, from, to object) error {
 	if err != nil {
 		return err
 	}
+	if err := r.checkLeavesNoLock(from); err != nil { // one since the check; the pin notices a later one
+		return err
+	}
 	etag, err := from.copyTo(ctx, to, head, r.taken == "replace")
 	if isFolder(from.key) && aws.ToInt64(head.ContentLength) == 0 { // folders merge
 		err = unless(err, "PreconditionFailed")

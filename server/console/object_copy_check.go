@@ -68,11 +68,18 @@ func (r *relocation) check(e entry) error {
 			return err
 		}
 	}
-	if r.move && !r.renames() && locked(head) {
-		return conflict("%s is under retention or a legal hold, which would not move with it. Copy it instead.", from.key)
+	if err := r.checkLeavesNoLock(from); err != nil {
+		return err
 	}
 	r.count(e, found)
 	return nil
+}
+
+func (r *relocation) checkLeavesNoLock(from object) error {
+	if !r.move || !r.source.Lockable {
+		return nil
+	}
+	return from.checkUnlocked(from.key, "That would not move with it. Copy it instead.")
 }
 
 // copiedTags returns the tags that a copy of the object gets.

@@ -8,8 +8,10 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
+	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/objectapi/sse"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // HEAD leaves out an object's KMS encryption context, and the tags and locks that the user may not
@@ -54,4 +56,26 @@ func (o object) tags() ([]types.Tag, error) {
 		return nil, err
 	}
 	return out.TagSet, nil
+}
+
+// checkUnlocked fails if the object is under retention or a legal hold. It says so only to a user who
+// may read that.
+func (o object) checkUnlocked(subject, consequence string) error {
+	b, err := o.inspect(o.bucket)
+	if err != nil || !b.Lockable {
+		return err
+	}
+	record, err := o.inspector().Record(o.ctx, b, o.key, o.version)
+	if store.Is(err, store.KindNotFound) { // or it is a delete marker
+		return nil
+	}
+	now := clustertime.Now()
+	if err != nil || !record.Locked(store.TimeOf(now)) {
+		return err
+	}
+	head, err := o.head()
+	if err == nil && (head.ObjectLockLegalHoldStatus == "ON" || aws.ToTime(head.ObjectLockRetainUntilDate).After(now)) {
+		return conflict("%s is under retention or a legal hold. %s", subject, consequence)
+	}
+	return conflict("%s has a protection that a policy hides from you. %s", subject, consequence)
 }

@@ -216,3 +216,22 @@ func TestACopyInPartsKeepsTheEncryptionContext(t *testing.T) {
 	x.put("there", "newer")
 	require.ErrorContains(t, failure(to.encryptionContext(head)), "replaced")
 }
+
+func TestMoveNoticesAHoldSinceTheCheck(t *testing.T) {
+	for _, before := range []string{"HEAD /here/k", "PUT /there/k"} {
+		x := newRace(t)
+		x.versioning("here", "Enabled")
+		lock := &s3.PutObjectLockConfigurationInput{Bucket: new("here"), ObjectLockConfiguration: &types.ObjectLockConfiguration{ObjectLockEnabled: "Enabled"}}
+		require.NoError(t, failure(x.S3.PutObjectLockConfiguration(x.ctx, lock)))
+		x.put("here", "content")
+		x.before = before
+		x.meanwhile = func() {
+			hold := &s3.PutObjectLegalHoldInput{Bucket: new("here"), Key: new("k"), LegalHold: &types.ObjectLockLegalHold{Status: "ON"}}
+			require.NoError(t, failure(x.S3.PutObjectLegalHold(x.ctx, hold)))
+		}
+		r := &relocation{visit: x.visit, bucket: "there", move: true, taken: "stop"}
+		require.NoError(t, r.inspectBuckets())
+		require.Error(t, r.change(entry{key: "k"}), before)
+		require.NoError(t, failure(x.objectOf(entry{key: "k"}).head()), before)
+	}
+}

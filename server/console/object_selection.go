@@ -4,12 +4,7 @@ import (
 	"cmp"
 	"net/http"
 	"strings"
-	"sync"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/service/s3"
-
-	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/server/console/ui"
 )
 
@@ -31,34 +26,19 @@ func deleteObjects(v *visit, s selection) (*action, error) {
 
 // deletion sends a request for each object, because the XML of DeleteObjects cannot carry every key.
 func (v *visit) deletion(keys []string, versions bool) bulk {
-	lockable := sync.OnceValue(func() bool {
-		_, err := v.S3.GetObjectLockConfiguration(v.ctx, &s3.GetObjectLockConfigurationInput{Bucket: aws.String(v.part("bucket"))})
-		return !hasCode(err, "ObjectLockConfigurationNotFoundError")
-	})
 	return bulk{
 		visit: v, keys: keys, versions: versions, verb: "Deleted",
-		check: func(e entry) error {
-			err := v.objectOf(e).needs("s3:DeleteObject")
-			if err != nil || !versions || e.marker || !lockable() {
-				return err
-			}
-			return v.objectOf(e).checkUnlocked()
-		},
+		check:  func(e entry) error { return v.objectOf(e).checkDeletable() },
 		change: func(e entry) error { return v.objectOf(e).delete() },
 	}
 }
 
-func locked(h *s3.HeadObjectOutput) bool {
-	return h.ObjectLockLegalHoldStatus == "ON" || aws.ToTime(h.ObjectLockRetainUntilDate).After(clustertime.Now())
-}
-
-// checkUnlocked finds the locks that the user may read. S3 enforces the others.
-func (o object) checkUnlocked() error {
-	h, err := o.head()
-	if err == nil && locked(h) {
-		return conflict("A version of %s is under retention or a legal hold, and cannot be deleted.", o.key)
+func (o object) checkDeletable() error {
+	err := o.needs("s3:DeleteObject")
+	if err != nil || o.version == "" {
+		return err
 	}
-	return nil
+	return o.checkUnlocked("A version of "+o.key, "It cannot be deleted.")
 }
 
 const kept = "Objects keep their metadata, tags, class, KMS key and encryption context. Their ACLs may be lost, and old versions stay where they are."

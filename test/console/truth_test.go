@@ -92,6 +92,8 @@ func TestTruth(t *testing.T) {
 		require.Regexp(t, "home Unknown.*Upload files.*of carol", crawl(t, carol, c.S3))
 		home := place{carol, "/buckets/home"}
 		home.refuses(t, "Nothing was changed", home.on("move", "carol/", "notes.txt"), "to", "dave")
+		home.refuses(t, "a policy hides", home.on("rename", "carol/", "notes.txt"), "name", "renamed.txt")
+		tenant.act(t, "/buckets/home/object/hold?key=carol/notes.txt", "hold", "")
 		home.act(t, home.on("rename", "carol/", "notes.txt"), "name", "renamed.txt")
 	})
 	t.Run("a tenant", func(t *testing.T) {
