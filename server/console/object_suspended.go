@@ -57,18 +57,19 @@ func (r *relocation) checkKeepsVersions(from, to object) error {
 	return err
 }
 
-// unlessSuspended returns a command that writes to the object's bucket only if it finds versioning
-// enabled when it runs. The AWS CLI cannot send a [machine.KeepNull]. The result is "" if that would fail now.
+// unlessSuspended returns a command that writes to the object's bucket only if it finds, when it runs,
+// that versioning is not suspended. The AWS CLI cannot send a [machine.KeepNull].
+// The result is "" if that would fail now.
 func (o object) unlessSuspended(command string) string {
 	b, err := o.inspect(o.bucket)
 	switch {
 	case err != nil, command == "", b.Suspended:
 		return ""
-	case !b.Versioned:
+	case b.Exposed(): // it never has versions
 		return command
 	case !o.may("s3:GetBucketVersioning", bucketARN(o.bucket)):
 		return ""
 	}
-	enabled := sh("aws s3api get-bucket-versioning", flag("--bucket", o.bucket), "--query", "Status") + " | grep Enabled"
-	return allOf(ifAny([]string{enabled}, ":", "echo 'Stopped: versioning is suspended or cannot be read, so this could destroy a version.' >&2; false"), command)
+	safe := sh("aws s3api get-bucket-versioning", flag("--bucket", o.bucket), "--query", "Status", "--output", "json") + " | grep -E 'Enabled|null'"
+	return allOf(ifAny([]string{safe}, ":", "echo 'Stopped: versioning is suspended or cannot be read, so this could destroy a version.' >&2; false"), command)
 }
