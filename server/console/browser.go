@@ -81,6 +81,7 @@ type folderView struct {
 	actions []ui.Link // on a selection, besides the download; their URLs are only the action's name
 	upload  bool
 	command string // that uploads
+	warning string // about uploads
 }
 
 func (v *visit) newListing(head ...string) *ui.Table {
@@ -129,6 +130,7 @@ func (v *visit) showFolder(page *ui.Page, view folderView) {
 	}
 	page.Body = []any{
 		page.Body,
+		when(view.upload && view.warning != "", ui.Note(ui.Warning, view.warning)),
 		when(view.upload, ui.Uploader(at+"/upload", url.QueryEscape(folder), view.command)),
 		ui.Card{Body: []any{ui.Filter("Show", append(filters, view.filters...)...), ui.Part("listing", listed, view.below)}},
 	}

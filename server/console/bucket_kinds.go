@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"strings"
 
 	"github.com/cairn-storage/cairn/server/console/backend"
 	"github.com/cairn-storage/cairn/server/console/ui"
@@ -52,7 +53,8 @@ func (v *visit) filesystemBehind() (string, error) {
 func (v *visit) deletionWarning() (string, error) {
 	filesystem, err := v.filesystemBehind()
 	files := " This deletes files of " + filesystem + ", also for all its mounts. Only its snapshots or its trash can restore them."
-	return cmp.Or(when(filesystem != "", files), " Only versions that the bucket keeps can be restored."), err
+	versions := strings.TrimSuffix(" Only versions that the bucket keeps can be restored. "+v.suspensionWarning("a deletion"), " ")
+	return cmp.Or(when(filesystem != "", files), versions), err
 }
 
 func (v *visit) exposedSettings(filesystem string) *ui.Page {

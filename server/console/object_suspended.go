@@ -73,3 +73,24 @@ func (o object) unlessSuspended(command string) string {
 	safe := sh("aws s3api get-bucket-versioning", flag("--bucket", o.bucket), "--query", "Status", "--output", "json") + " | grep -E 'Enabled|null'"
 	return allOf(ifAny([]string{safe}, ":", "echo 'Stopped: versioning is suspended or cannot be read, so this could destroy a version.' >&2; false"), command)
 }
+
+// suspensionWarning returns a sentence if an act can destroy versions in the route's bucket, or "". A
+// user who may not read the bucket's versioning always gets it, with a condition.
+func (v *visit) suspensionWarning(act string) string {
+	loss := act + " permanently destroys the version null of the same name, even if that is an old version."
+	x := v.decide("s3:GetBucketVersioning", bucketARN(v.part("bucket")))
+	b, err := v.inspect(v.part("bucket"))
+	if err != nil || x == nil || !x.Allowed {
+		return "If versioning is suspended, " + loss
+	}
+	return when(b.Suspended, "Versioning is suspended, so "+loss+" To keep it, enable versioning first.")
+}
+
+// uploadWarning is for a listing, which does not warn of what cannot happen.
+func (v *visit) uploadWarning() string {
+	b, err := v.inspect(v.part("bucket"))
+	if err == nil && !b.Suspended {
+		return ""
+	}
+	return v.suspensionWarning("an upload")
+}

@@ -126,6 +126,7 @@ func listObjects(v *visit) (*ui.Page, error) {
 	view := folderView{
 		table: v.newListing("Name", ">Size", "Modified", "Class", ""), below: below, actions: changeActions(),
 		upload: v.mayInFolder(bucket, folder, "s3:PutObject"), command: sh("aws s3 cp --recursive FOLDER", "s3://"+bucket+"/"+folder),
+		warning: v.uploadWarning(),
 	}
 	for _, e := range entries {
 		if e.key != folder || e.size > 0 || all != "" { // otherwise it only stands for the folder

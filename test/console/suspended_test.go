@@ -74,3 +74,20 @@ func TestACommandFromBeforeVersioningLosesNoVersion(t *testing.T) {
 	c.shellFor(rootKey)(t, failing(command))
 	require.Equal(t, "only copy", b.see(t, at(b.path+"/download", "key", "to/a", "version", "null")).body)
 }
+
+func TestDeletionsAndUploadsWarnOfSuspendedVersioning(t *testing.T) {
+	c := start(t, oneNode...)
+	b := c.root.newBucket(t, "paused", "versioning", "on")
+	b.write(t, "a", "1")
+	blind := c.root.userWith(t, "blind", statement("Allow", "*", "s3:*"), statement("Deny", "*", "s3:GetBucketVersioning"))
+	paths := []string{b.path, b.on("delete", "", "a"), b.path + "/object/delete?key=a", b.path + "/folder/delete"}
+	for _, path := range paths {
+		assert.NotContains(t, b.see(t, path).text(), "suspended", path)
+	}
+	assert.Contains(t, blind.see(t, paths[1]).text(), "If versioning is suspended", "the form does not give the setting away")
+	c.setVersioning(t, "paused", "Suspended")
+	for _, path := range paths {
+		assert.Regexp(t, "Versioning is suspended, so .* destroys the version null", b.see(t, path).text(), path)
+		assert.Regexp(t, "If versioning is suspended, .* destroys the version null", blind.see(t, path).text(), path)
+	}
+}
