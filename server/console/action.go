@@ -36,6 +36,7 @@ type action struct {
 type step struct {
 	command string
 	caveat  string // how the command differs from run
+	sweeps  bool   // the command changes objects that it does not name
 	// check, if set, finds out whether run can succeed, and changes nothing. undo is for a [chain].
 	check, run, undo func() error
 	timeout          time.Duration // actionTime if zero

@@ -88,6 +88,29 @@ func (b bulk) step(in *input, command string) step {
 	}}
 }
 
+// stepWithTrial is [bulk.step] for a command that does not look at each object. It is left out if the
+// check fails for a named object, or for one of the first objects of the folders.
+func (b bulk) stepWithTrial(in *input, command string) step {
+	s := b.step(in, when(command != "" && b.trial() == nil, command))
+	s.sweeps = s.command != "" && slices.ContainsFunc(b.keys, func(key string) bool { return key == "" || isFolder(key) })
+	return s
+}
+
+func (b bulk) trial() error {
+	room := maxSpelledOut
+	for i := range b.keys {
+		l, err := b.page(&position{Key: i}, int32(max(room, 1)))
+		if err != nil {
+			return err
+		}
+		if _, _, err := inLanes(l.entries, b.check); err != nil {
+			return err
+		}
+		room -= len(l.entries)
+	}
+	return nil
+}
+
 func (b bulk) advance(at *position) (finished bool, err error) {
 	if b.prepare != nil {
 		if err := b.prepare(); err != nil {

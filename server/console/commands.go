@@ -110,7 +110,10 @@ func (v *visit) Where(text string) string {
 func notesOn(s step) string {
 	notes := []string{
 		s.caveat,
-		when(strings.Contains(s.command, " &&\n"), "The commands stop at the first failure. Unlike the button, they do not check first that all can succeed."),
+		cmp.Or(
+			when(s.sweeps, "Unlike the button, the commands do not check first that all can succeed, so they can do only a part."),
+			when(strings.Contains(s.command, " &&\n"), "The commands stop at the first failure. Unlike the button, they do not check first that all can succeed."),
+		),
 		when(awsProgram.MatchString(s.command), "With your access key in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or in a profile."),
 	}
 	return strings.Join(strings.Fields(strings.Join(notes, " ")), " ")

@@ -53,7 +53,7 @@ func deleteFolder(v *visit) (*action, error) {
 			if all {
 				command = versionsDeletion(bucket, prefix)
 			}
-			s := v.deletion([]string{prefix}, all).step(in, command)
+			s := v.deletion([]string{prefix}, all).stepWithTrial(in, command)
 			s.summary = to("Deleted everything below " + where + ".")
 			s.next = to(v.toFolderOf(folder).URL)
 			return s

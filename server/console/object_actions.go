@@ -64,7 +64,10 @@ func deleteObject(v *visit) (*action, error) {
 	o := v.object()
 	warning, err := v.deletionWarning()
 	a := &action{title: "Delete the object", back: o.back(), name: o.name(), loss: "The object " + o.key + " is deleted." + warning}
-	s := step{command: sh("aws s3api delete-object", o.flags()), run: o.delete, done: "Deleted " + o.name() + ".", next: to(v.toFolderOf(o.key).URL)}
+	s := step{
+		command: when(o.checkDeletable() == nil, sh("aws s3api delete-object", o.flags())),
+		check:   o.checkDeletable, run: o.delete, done: "Deleted " + o.name() + ".", next: to(v.toFolderOf(o.key).URL),
+	}
 	if o.version != "" {
 		a.title, a.back, a.loss = "Delete the version", o.at("").back(), "The version "+o.version+" of "+o.key+" is deleted permanently."
 		s.done, s.next = "Deleted the version "+o.version+".", nil
@@ -85,13 +88,12 @@ func restoreVersion(v *visit) (*action, error) {
 		return nil, err
 	}
 	current := o.at("")
-	check := func() error { return cmp.Or(o.checkKeepsOtherVersions(), o.checkEncryptable(current, head)) }
 	return &action{
 		title: "Restore the version", back: current.back(),
 		intro: ui.P("A copy of the version from ", head.LastModified, " becomes the current one. All other versions stay. The copy does not get the version’s ACL, retention or legal hold."),
 		plan: fixed(step{
-			command: when(check() == nil, o.copyCommand(current, head, true)),
-			done:    "Restored the version " + o.version + ".", check: check, timeout: bulkTime,
+			command: when(o.checkRestorable() == nil, o.copyCommand(current, head, true)),
+			done:    "Restored the version " + o.version + ".", check: o.checkRestorable, timeout: bulkTime,
 			run: func() error {
 				ctx, err := o.keepingOtherVersions()
 				if err != nil {
@@ -101,6 +103,31 @@ func restoreVersion(v *visit) (*action, error) {
 			},
 		}),
 	}, nil
+}
+
+// checkRestorable finds what would keep the version from being copied onto its key.
+func (o object) checkRestorable() error {
+	current := o.at("")
+	head, err := o.checkReadable()
+	if err != nil {
+		return err
+	}
+	tags, err := o.tags()
+	if err != nil {
+		return err
+	}
+	for _, p := range o.copyPermissions(current, head, tags, true) {
+		if err := p.check(); err != nil {
+			return err
+		}
+	}
+	b, err := o.inspect(o.bucket)
+	if err != nil {
+		return err
+	}
+	room, err := o.inspector().RoomInBucket(o.ctx, b, "")
+	needed := demand{Bytes: aws.ToInt64(head.ContentLength), Items: 1}
+	return cmp.Or(err, o.checkKeepsOtherVersions(), o.checkEncryptable(current, head), needed.checkAgainst(room))
 }
 
 func tagObject(v *visit) (*action, error) {

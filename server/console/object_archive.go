@@ -54,13 +54,13 @@ func (o object) checkReadable() (*s3.HeadObjectOutput, error) {
 		return h, nil
 	}
 	// A response to HEAD has no message, and does not show that the KMS key works.
-	out, reason := o.S3.GetObject(o.ctx, &s3.GetObjectInput{Bucket: &o.bucket, Key: &o.key, Range: aws.String("bytes=0-0")})
+	out, reason := o.S3.GetObject(o.ctx, &s3.GetObjectInput{Bucket: &o.bucket, Key: &o.key, VersionId: optional(o.version), Range: aws.String("bytes=0-0")})
 	if reason == nil {
 		out.Body.Close()
 	}
 	err = cmp.Or(unless(reason, "InvalidRange"), err) // an empty object has no range
 	if err != nil {
-		return nil, remark{o.key + " cannot be read, so leave it out of the selection.", o.readFailure(err)}
+		return nil, remark{o.key + " cannot be read" + when(o.version == "", ", so leave it out of the selection") + ".", o.readFailure(err)}
 	}
 	return h, nil
 }
@@ -103,7 +103,7 @@ func unarchiveObject(v *visit) (*action, error) {
 	return &action{title: "Restore from the archive", submit: "Restore", back: o.back(), fields: unarchiveFields(), plan: func(in *input) step {
 		request := restoreRequest(in)
 		check := func() error { return o.needs("s3:RestoreObject") }
-		return step{command: o.unarchiveCommand(request), done: "The restore has started.", check: check, run: func() error {
+		return step{command: when(check() == nil, o.unarchiveCommand(request)), done: "The restore has started.", check: check, run: func() error {
 			err := o.unarchive(request)
 			if err == errSkipped {
 				return conflict("The object is not archived, and can be read as it is.")
@@ -131,6 +131,6 @@ func unarchiveObjects(v *visit, s selection) (*action, error) {
 				}
 				return v.objectOf(e).unarchive(request)
 			},
-		}.step(in, when(!slices.ContainsFunc(s.names, isFolder), command)) // the AWS CLI cannot restore a folder
+		}.stepWithTrial(in, when(!slices.ContainsFunc(s.names, isFolder), command)) // the AWS CLI cannot restore a folder
 	}}, nil
 }

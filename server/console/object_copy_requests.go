@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 	"strings"
@@ -48,7 +49,7 @@ func (r *relocation) permissions(e entry, head *s3.HeadObjectOutput, tags []type
 
 // copyPermissions returns what the requests of [object.copyTo] need.
 func (o object) copyPermissions(to object, head *s3.HeadObjectOutput, tags []types.Tag, replace bool) []permission {
-	source := "s3:x-amz-copy-source=" + o.bucket + "/" + o.key
+	source := "s3:x-amz-copy-source=" + o.bucket + "/" + o.key + when(o.version != "", "?versionId="+o.version)
 	free := when(!replace, ifNameIsFree)
 	attributes := attributeKeys(head)
 	tagging := tagKeys("s3:RequestObjectTag/", tags)
@@ -104,6 +105,10 @@ func (p permission) check() error {
 	a := v.console.analyzer.Load()
 	if a == nil {
 		return nil
+	}
+	if p.on.version != "" {
+		p.action = cmp.Or(versionActions[p.action], p.action)
+		p.keys = append(slices.Clone(p.keys), "s3:VersionId="+p.on.version)
 	}
 	q := client.AccessQuery{Principal: v.who.ARN(), Action: p.action, Resource: bucketARN(p.on.bucket) + "/" + p.on.key, ConditionKeys: map[string][]string{}}
 	for _, key := range p.keys {

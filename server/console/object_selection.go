@@ -20,7 +20,7 @@ func deleteObjects(v *visit, s selection) (*action, error) {
 	return &action{
 		title: "Delete", fields: []ui.Field{positionField},
 		loss: "The selected objects are deleted, and all objects below the selected folders." + warning,
-		plan: func(in *input) step { return v.deletion(s.keys(), false).step(in, command) },
+		plan: func(in *input) step { return v.deletion(s.keys(), false).stepWithTrial(in, command) },
 	}, err
 }
 

@@ -106,7 +106,7 @@ func (u *user) act(t *testing.T, path string, pairs ...string) {
 	require.Nil(t, p.find("form", "data-action"), "%s is not finished", path)
 }
 
-func (u *user) preview(t *testing.T, path string, pairs ...string) (result struct{ Command, Problem string }) {
+func (u *user) preview(t *testing.T, path string, pairs ...string) (result struct{ Command, Notes, Problem string }) {
 	t.Helper()
 	separator := map[bool]string{true: "&", false: "?"}[strings.Contains(path, "?")]
 	p := u.post(t, path+separator+"preview=on", u.see(t, path).values(pairs...))
