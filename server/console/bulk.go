@@ -40,6 +40,8 @@ type bulk struct {
 	resume   string // how to finish after a failure
 
 	check, change func(entry) error
+	// missing, if set, decides about a key that has no objects: errSkipped, or the failure.
+	missing func(key string) error
 	// If they are set, prepare begins each submission, and checkTotal ends its checks.
 	prepare    func() error
 	checkTotal func(*demand) error
@@ -99,7 +101,11 @@ func (b bulk) stepWithTrial(in *input, command string) step {
 func (b bulk) trial() error {
 	room := maxSpelledOut
 	for i := range b.keys {
-		l, err := b.page(&position{Key: i}, int32(max(room, 1)))
+		at := &position{Key: i}
+		l, err := b.page(at, int32(max(room, 1)))
+		if err == nil {
+			err = b.checkFound(at, l)
+		}
 		if err != nil {
 			return err
 		}
@@ -149,6 +155,12 @@ func (b bulk) pass(at *position, do func(entry) error, count *int64, room int) (
 		if err != nil {
 			return false, err
 		}
+		switch err := b.checkFound(at, l); {
+		case err == errSkipped:
+			at.Skipped += when[int64](at.Changing, 1)
+		case err != nil:
+			return false, err
+		}
 		done, skipped, err := inLanes(l.entries, do)
 		*count += done
 		at.Skipped += skipped
@@ -168,6 +180,14 @@ func (b bulk) pass(at *position, do func(entry) error, count *int64, room int) (
 		}
 	}
 	return at.Key >= len(b.keys), nil
+}
+
+// checkFound calls missing if a page shows that its key has no objects.
+func (b bulk) checkFound(at *position, l listing) error {
+	if b.missing == nil || at.Next != "" || l.next != "" || len(l.entries) > 0 {
+		return nil
+	}
+	return b.missing(b.keys[at.Key])
 }
 
 func (b bulk) page(at *position, limit int32) (listing, error) {

@@ -118,7 +118,7 @@ func unarchiveObjects(v *visit, s selection) (*action, error) {
 		request := restoreRequest(in)
 		command := s.commands(func(key string) string { return v.objectOf(entry{key: key}).unarchiveCommand(request) })
 		return bulk{
-			visit: v, keys: s.keys(), verb: "Began to restore", skipping: "not in an archive",
+			visit: v, keys: s.keys(), verb: "Began to restore", skipping: "not in an archive", missing: notFound,
 			check: func(e entry) error {
 				if e.class == "DEEP_ARCHIVE" && request.GlacierJobParameters.Tier == types.TierExpedited {
 					return invalid("%s is in the deep archive, which has no expedited restore. Choose another speed.", e.key)

@@ -67,11 +67,21 @@ func (r *relocation) resumption() string {
 
 func (r *relocation) step(in *input, verb string) step {
 	s := bulk{
-		visit: r.visit, keys: r.selected.keys(), copies: true, verb: verb, check: r.check, checkTotal: r.checkQuota, change: r.change,
+		visit: r.visit, keys: r.selected.keys(), copies: true, verb: verb, check: r.check, checkTotal: r.checkQuota, change: r.change, missing: r.missing,
 		skipping: "for which the name was taken", resume: "Nothing is lost. To finish, " + r.resumption(), prepare: r.inspectBuckets,
 	}.step(in, r.command())
 	s.caveat = r.caveat()
 	return s
+}
+
+// missing rejects a selected key that has no objects, unless an interrupted move is being finished.
+func (r *relocation) missing(key string) error {
+	if !r.move || r.taken != "skip" {
+		return notFound(key)
+	}
+	there, err := r.currentObjects(r.bucket, r.of(key), "", "", 1)
+	arrived := len(there.entries) > 0 && (isFolder(key) || there.entries[0].key == r.of(key))
+	return cmp.Or(err, when(arrived, errSkipped), notFound(key))
 }
 
 // isMarker reports whether an object only stands for its folder.

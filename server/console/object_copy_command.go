@@ -61,12 +61,15 @@ func (r *relocation) suitsCommands(entries []entry) bool {
 	return err == nil && trial.checkQuota(&demand{}) == nil
 }
 
-// fewEntries returns the selected objects, or nil if they are too many or cannot be listed.
+// fewEntries returns the selected objects, or nil if they are too many, are missing or cannot be listed.
 func (r *relocation) fewEntries() (entries []entry) {
 	for _, key := range r.selected.keys() {
 		l, err := r.objectsAt(key, "", maxSpelledOut)
 		entries = append(entries, l.entries...)
 		if err != nil || l.next != "" || len(entries) > maxSpelledOut {
+			return nil
+		}
+		if len(l.entries) == 0 && r.missing(key) != errSkipped {
 			return nil
 		}
 	}

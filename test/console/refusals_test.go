@@ -82,3 +82,19 @@ func TestRefusedRestoresAndDeletionsHaveNoCommand(t *testing.T) {
 	require.NoError(t, failure(c.api.UpdateQuota(t.Context(), "root", client.QuotaUpdate{Bytes: new(int64(1))})))
 	refused("quota", restore)
 }
+
+func TestWhatHasVanishedIsNotMoved(t *testing.T) {
+	c := start(t, oneNode...)
+	b := c.root.newBucket(t, "plain")
+	b.fill(t, "", map[string]string{"b": "2", "to/a": "1", "to/d/a": "3", "to/gone.txt": ""})
+	const problem = "Nothing was changed.*gone/? does not exist"
+	for _, name := range []string{"gone", "gone/"} {
+		b.refuses(t, problem, b.on("rename", "", name), "name", "new")
+		for _, action := range []string{"copy", "move"} {
+			assert.Empty(t, b.preview(t, b.on(action, "", "b", name), "to", "to").Command)
+			b.refuses(t, problem, b.on(action, "", "b", name), "to", "to", "taken", "skip")
+		}
+	}
+	finished := b.submit(t, b.on("move", "", "a", "b", "d/"), "to", "to", "taken", "skip")
+	assert.Contains(t, finished.text(), "Moved 1 object. Skipped 2", "an interrupted move can be finished")
+}
