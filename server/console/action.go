@@ -94,7 +94,7 @@ func (v *visit) perform(a *action, values url.Values) {
 	s := a.plan(in)
 	f := &ui.Form{
 		Intro: a.intro, Fields: a.fields, Loss: a.loss, Confirm: typeable(a.name), Typed: values.Get("confirm"),
-		Submit: cmp.Or(a.submit, a.title), Back: a.back.URL, Command: s.command, Setup: notesOn(s),
+		Submit: cmp.Or(a.submit, a.title), Back: a.back.URL, Command: s.command, Setup: v.notesOn(s),
 	}
 	page := &ui.Page{Title: a.title, Trail: []ui.Link{a.back}, Body: ui.ActionForm(f)}
 	if values == nil {

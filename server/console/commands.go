@@ -107,14 +107,26 @@ func (v *visit) Where(text string) string {
 }
 
 // notesOn says what a form's command of the AWS CLI needs, and how any command differs from its button.
-func notesOn(s step) string {
+func (v *visit) notesOn(s step) string {
 	notes := []string{
 		s.caveat,
 		cmp.Or(
 			when(s.sweeps, "Unlike the button, the commands do not check first that all can succeed, so they can do only a part."),
 			when(strings.Contains(s.command, " &&\n"), "The commands stop at the first failure. Unlike the button, they do not check first that all can succeed."),
 		),
-		when(awsProgram.MatchString(s.command), "With your access key in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or in a profile."),
+		when(awsProgram.MatchString(s.command), v.credentialsNote()),
 	}
 	return strings.Join(strings.Fields(strings.Join(notes, " ")), " ")
+}
+
+// credentialsNote names the credentials with which policies see the AWS CLI as they see the console.
+func (v *visit) credentialsNote() string {
+	const where = " in AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN, or in a profile."
+	switch {
+	case v.who.Session == nil:
+		return "With your access key in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or in a profile."
+	case v.who.Session.MFA.IsZero():
+		return "With temporary credentials like those of this session" + where
+	}
+	return "With temporary credentials that have passed MFA" + where + " For an access key, aws sts get-session-token issues them, with --serial-number and --token-code."
 }

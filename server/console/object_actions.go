@@ -29,7 +29,7 @@ func shareObject(v *visit) (*action, error) {
 	}
 	ends := "It stops working earlier if your access key is removed."
 	if v.who.Session != nil {
-		ends = "It stops working when your session ends, at " + v.who.Session.Expires.UTC().Format("15:04 UTC on January 2") + "."
+		ends = "It stops working when " + v.sessionEnd() + "."
 	}
 	return &action{title: "Share by link", submit: "Create the link", back: o.back(), intro: ui.P("Anyone with the link can download the object. " + ends), fields: []ui.Field{
 		filled(needed("life", "Valid for", "Up to 7 days."), "1d", "15m", "1h", "1d", "7d"),
@@ -43,11 +43,15 @@ func shareObject(v *visit) (*action, error) {
 		if u, err := url.Parse(endpoint); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || u.Scheme+"://"+u.Host != endpoint {
 			in.reject("endpoint", "use an address such as https://s3.example.com")
 		}
+		valid := "for " + ui.Seconds(life.Seconds())
+		if v.who.Session != nil && v.who.Session.Expires.Before(clustertime.Now().Add(life)) {
+			valid = "until " + v.sessionEnd()
+		}
 		var address string
 		command := sh("aws "+v.awsFlags(cmp.Or(endpoint, v.s3Endpoint()))+" s3 presign", "s3://"+o.bucket+"/"+o.key, "--expires-in", int(life.Seconds()))
 		return step{
 			command: when(o.version == "", command), // the AWS CLI can share only the current version
-			done:    "The link is valid for " + ui.Seconds(life.Seconds()), result: func() any { return ui.Command(address) },
+			done:    "The link is valid " + valid, result: func() any { return ui.Command(address) },
 			run: func() error {
 				signed, err := s3.NewPresignClient(v.S3).PresignGetObject(v.ctx, &s3.GetObjectInput{Bucket: &o.bucket, Key: &o.key, VersionId: optional(o.version)},
 					s3.WithPresignExpires(life), s3.WithPresignClientFromClientOptions(func(c *s3.Options) { c.BaseEndpoint = &endpoint }))
@@ -58,6 +62,10 @@ func shareObject(v *visit) (*action, error) {
 			},
 		}
 	}}, nil
+}
+
+func (v *visit) sessionEnd() string {
+	return "your session ends, at " + v.who.Session.Expires.UTC().Format("15:04 UTC on January 2")
 }
 
 func deleteObject(v *visit) (*action, error) {

@@ -81,6 +81,12 @@ func TestWhoIsCalling(t *testing.T) {
 		require.Contains(t, attempt("wrong"), "secret is wrong")
 		require.Contains(t, attempt(rootKey.secret), "Sign out", "a wrong secret does not use the code up")
 		u.see(t, "/buckets/guarded")
+		u.put(t, "guarded", "a", "text/plain", "1")
+		const share = "/buckets/guarded/object/share?key=a"
+		require.Contains(t, u.submit(t, share, "life", "7d").text(), "The link is valid until your session ends")
+		require.Contains(t, u.submit(t, share, "life", "1h").text(), "The link is valid for")
+		require.Regexp(t, "passed MFA.*AWS_SESSION_TOKEN", u.preview(t, share).Notes)
+		require.Contains(t, c.root.preview(t, share).Notes, "With your access key")
 		u.act(t, "/new/user", "name", "by-mfa")
 		stolen := u.copied(t)
 		u.post(t, "/logout", nil)
