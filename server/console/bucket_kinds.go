@@ -52,7 +52,7 @@ func (v *visit) filesystemBehind() (string, error) {
 // deletionWarning says what else a deletion in the route's bucket affects, and what can undo it.
 func (v *visit) deletionWarning() (string, error) {
 	filesystem, err := v.filesystemBehind()
-	files := " This deletes files of " + filesystem + ", also for all its mounts. Only its snapshots or its trash can restore them."
+	files := " This deletes files of " + filesystem + ", also for all its mounts. Only its snapshots or its trash can restore them." + notObjects
 	versions := strings.TrimSuffix(" Only versions that the bucket keeps can be restored. "+v.suspensionWarning("a deletion"), " ")
 	return cmp.Or(when(filesystem != "", files), versions), err
 }

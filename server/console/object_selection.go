@@ -41,6 +41,8 @@ func (o object) checkDeletable() error {
 	return o.checkUnlocked("A version of "+o.key, "It cannot be deleted.")
 }
 
+const notObjects = " Symbolic links, FIFOs, sockets and devices are not objects, so they stay where they are."
+
 const kept = "Objects keep their metadata, tags, class, KMS key and encryption context. Their ACLs may be lost, and old versions stay where they are."
 
 func copyObjects(v *visit, s selection) (*action, error) { return v.relocationForm("Copy", s), nil }
@@ -52,10 +54,11 @@ func (v *visit) relocationForm(title string, s selection) *action {
 	if !move {
 		taken.Options = append(taken.Options, option("replace", "Replace the object that is there"))
 	}
+	exposed := v.isExposed(v.part("bucket"))
 	return &action{
 		title: title, intro: ui.P(kept, " Without a KMS key they are encrypted as their new bucket says, and in an exposed filesystem not at all.",
 			when(!move, " Copies do not get the retention or legal hold of their originals."),
-			when(move && v.isExposed(v.part("bucket")), " The originals are files of a filesystem, and disappear from its mounts too.")),
+			when(exposed, " The originals are files of a filesystem"+when(move, ", and disappear from its mounts too")+". Their owners and permissions are not copied."+notObjects)),
 		fields: []ui.Field{filled(needed("bucket", "To the bucket", ""), v.part("bucket"), v.bucketNames()...), folderField(s.folder), taken, positionField},
 		plan: func(in *input) step {
 			bucket := strings.Trim(strings.TrimPrefix(in.required("bucket"), "s3://"), "/")

@@ -74,6 +74,12 @@ func TestExposedDirectories(t *testing.T) {
 			p.act(t, p.on("delete", "", "large/"))
 		}
 	})
+	t.Run("forms say what stays behind", func(t *testing.T) {
+		for _, action := range []string{"copy", "move", "delete"} {
+			assert.Contains(t, u.see(t, exposed.on(action, "", "d/")).text(), "Symbolic links, FIFOs")
+			assert.NotContains(t, u.see(t, plain.on(action, "", "m/")).text(), "Symbolic links")
+		}
+	})
 	t.Run("deletions say what happens to the files", func(t *testing.T) {
 		for _, path := range []string{"/folder/delete", "/object/delete?key=file", "/selection/delete?item=file"} {
 			require.Contains(t, u.see(t, exposed.path+path).text(), "deletes files of the filesystem home")
