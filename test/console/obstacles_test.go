@@ -215,3 +215,15 @@ func TestVideosCanSeek(t *testing.T) {
 		require.Equal(t, []string{"video/webm", "bytes 7-9/10", "789"}, []string{part.Header.Get("Content-Type"), part.Header.Get("Content-Range"), part.body})
 	}
 }
+
+func TestPreviewsThatFailSaySo(t *testing.T) {
+	c := start(t, oneNode...)
+	p := c.root.newBucket(t, "films")
+	b := newBrowser(t, c.Admin)
+	b.signIn(rootKey)
+	for name, message := range map[string]string{"a.mp4": "cannot play", "a.mp3": "cannot play", "a.png": "cannot show"} {
+		p.write(t, name, "not what its name says")
+		b.open(at(p.path+"/object", "key", name))
+		b.awaitText(message)
+	}
+}

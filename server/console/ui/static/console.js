@@ -2,9 +2,11 @@
 
 import { startActionForm } from "./action.js";
 import { startLive } from "./live.js";
+import { startMedia } from "./media.js";
 import { startSelection } from "./selection.js";
 
 startLive();
+startMedia();
 startSelection();
 
 const form = document.querySelector("form[data-action]");
