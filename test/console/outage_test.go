@@ -31,7 +31,8 @@ func TestPagesWhileTheZoneOfTheRootLeaderDies(t *testing.T) {
 		require.NoError(t, err)
 		require.Regexp(t, `^Zone `+zone+` (does not respond|is down)\. `, s.Headline)
 		require.NotContains(t, s.Headline, "may become unreadable")
-		require.NotRegexp(t, transportError, c.root.see(t, "/").text())
+		overview := strings.Replace(c.root.see(t, "/").text(), "of the slowest node", "", 1) // the numbers of its chart follow
+		require.NotRegexp(t, transportError, overview)
 	}
 	for path := range strings.FieldsSeq("/nodes/" + leader + " /what-if /operations /operations/repair /operations/jobs /operations/metadata /operations/upgrade") {
 		assert.NotRegexp(t, transportError, c.root.see(t, path).text(), path)
