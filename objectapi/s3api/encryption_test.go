@@ -23,6 +23,7 @@ import (
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/objectapi/frame"
 	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/sse"
 )
 
 const (
@@ -426,10 +427,17 @@ func TestUpdateObjectEncryptionMovesNoData(t *testing.T) {
 	require.Equal(t, arn, h.Get(keyIDHeader))
 	require.True(t, text == string(pattern(70_000)))
 
+	e.succeeds(put, "/b-1/hr", nil, sseHeader, "aws:kms", sseHeader+"-Context", "eyJkZXB0IjoiaHIifQ==")
+	require.NoError(t, update("hr"))
+	info, err := sse.Describe(e.located(bucket, "hr").Encryption)
+	require.NoError(t, err)
+	require.JSONEq(t, `{"dept": "hr"}`, info.Context, "policies may depend on it")
+	e.succeeds(get, "/b-1/hr", nil)
+
 	e.succeeds(put, "/b-1/c", nil, customerKey(sseHeader, 1)...)
 	code(t, "InvalidRequest", update("c"))
 	code(t, "NoSuchKey", update("none"))
-	_, err := e.kms().Disable(t.Context(), id)
+	_, err = e.kms().Disable(t.Context(), id)
 	require.NoError(t, err)
 	e.failsWith("400 KMS.DisabledException", get, "/b-1/k", "")
 }

@@ -45,6 +45,7 @@ func (q *request) changedEnvelope(rec *machine.Record, to sse.Choice) ([]byte, e
 	if err != nil {
 		return nil, err
 	}
+	to.Context = info.Context // the request cannot name one, and policies may depend on it
 	o, err = q.g.keys.Change(q.ctx(), q.b, q.key, &o, to)
 	return o.Envelope, err
 }
