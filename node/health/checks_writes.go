@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -101,8 +100,5 @@ func (s *Status) Serving(write bool) error {
 	return nil
 }
 
-// rejectsWrites reports whether fewer than a majority of the voters vote and have room.
-func (g *Group) rejectsWrites() bool {
-	full := len(g.atLeast(holdsData)) - len(g.atLeast(takesWrite))
-	return len(g.atLeast(votes))-full < placement.Majority(len(g.voters))
-}
+// rejectsWrites reports whether the group has no majority, or accepts only deletes.
+func (g *Group) rejectsWrites() bool { return !g.Quorum || g.outOfRoom() }

@@ -38,6 +38,7 @@ func TestFullMetadataDisksStopWritesFromHalfOfTheVoters(t *testing.T) {
 		s := Compute(f)
 		assert.Equal(t, c.verdict, s.Verdict, s.Headline)
 		assert.Contains(t, s.Headline, c.says)
+		assert.Equal(t, c.verdict == Unavailable, s.Serving(true) != nil, s.Headline)
 	}
 }
 
