@@ -82,5 +82,5 @@ func (g *global) rejectID(instead string) error {
 	if !g.wantsID() {
 		return nil
 	}
-	return usagef("the cluster's ID in --admin or CAIRN_ADMIN cannot be checked with %s; leave out one of them", instead)
+	return usagef("the cluster's ID in --admin or CAIRN_ADMIN cannot be checked with %s; leave the ID out", instead)
 }

@@ -73,7 +73,8 @@ func TestAnIDIsNeverIgnored(t *testing.T) {
 	for line, id := range map[string]string{
 		"mount s3://photos . --foreground":          "0a1b2c3d",
 		"mount s3://photos . --server " + other.URL: "ffffffff",
-		"bench objects": "ffffffff",
+		"volume certificate .":                      "ffffffff",
+		"bench objects":                             "ffffffff",
 	} {
 		var out strings.Builder
 		assert.Equal(t, exitUsage, Main(append(strings.Fields(line), "--admin", id+"="+other.URL), nil, &out, &out), line)

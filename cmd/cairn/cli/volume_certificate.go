@@ -30,7 +30,10 @@ The certificate always has the current permissions of the credentials, and stops
 working when they expire or are revoked.`,
 		Example: "  cairn volume certificate /etc/pki/libnbd --server https://cairn.example:9000 --profile db",
 		Args:    cobra.ExactArgs(1),
-		RunE:    func(c *cobra.Command, args []string) error { return runCertificate(c.Context(), g, o, args[0]) },
+		PreRunE: func(*cobra.Command, []string) error {
+			return g.rejectID("this command, which does not use the admin API")
+		},
+		RunE: func(c *cobra.Command, args []string) error { return runCertificate(c.Context(), g, o, args[0]) },
 	}
 	c.Flags().StringVar(&o.Server, "server", "", "endpoint of the S3 and EC2 APIs (default $AWS_ENDPOINT_URL, then the profile's)")
 	c.Flags().StringVar(&o.Profile, "profile", "", "AWS profile (default as for the AWS CLI)")
