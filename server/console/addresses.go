@@ -67,7 +67,7 @@ func (v *visit) s3Endpoint() string {
 // mayBeTunneled reports whether the browser's "localhost" may be another host than the node. Its S3
 // port can then belong to another cluster.
 func (v *visit) mayBeTunneled() bool {
-	return !v.console.cfg.Dev && isLoopback(hostOf(v.r)) && forwarded.FromThisHost(v.r)
+	return isLoopback(hostOf(v.r)) && forwarded.FromThisHost(v.r)
 }
 
 // s3OnlyOnNode reports whether the S3 address of commands is right only on the node itself.

@@ -48,12 +48,12 @@ func TestCommandsThroughATunnelDoNotNameLocalhost(t *testing.T) {
 		{"127.0.0.1:1", "node.example", "127.0.0.1", "127.0.0.1"},
 		{"172.17.0.1:1", "node.example", "", "localhost"}, // a container's published ports
 	} {
-		v := &visit{console: New(Config{Host: x.advertised}), r: httptest.NewRequest(http.MethodGet, "http://localhost:9001/", nil)}
+		v := &visit{console: New(Config{Host: x.advertised, Dev: true}), r: httptest.NewRequest(http.MethodGet, "http://localhost:9001/", nil)}
 		v.r.RemoteAddr = x.peer
 		v.console.UseAWS(http.NotFoundHandler(), func(host string) string { return "http://" + cmp.Or(x.bound, host) + ":9000" })
 		require.Equal(t, "http://"+x.want+":9000", v.s3Endpoint())
 		if x.bound != "" {
-			require.Contains(t, v.Where("aws s3 ls"), "Only on the node")
+			require.Contains(t, v.Where("aws s3 ls"), "Only on the host")
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/cairn-storage/cairn/server/console/ui"
@@ -211,6 +212,11 @@ func (v *visit) objectsAt(key, token string, limit int32) (listing, error) {
 // denied one to a user who may list only some prefixes.
 func (o object) find() ([]entry, error) {
 	l, err := o.currentObjects(o.bucket, o.key, "/", "", 1)
+	if hasCode(err, "AccessDenied") { // the user may list only whole folders
+		if head, denied := o.head(); denied == nil {
+			return []entry{{key: o.key, class: string(head.StorageClass), size: aws.ToInt64(head.ContentLength), modified: aws.ToTime(head.LastModified), latest: true}}, nil
+		}
+	}
 	return slices.DeleteFunc(l.entries, func(e entry) bool { return e.key != o.key }), err
 }
 

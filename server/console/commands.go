@@ -97,7 +97,7 @@ func (v *visit) Quoted(text string) string {
 func (v *visit) Where(text string) string {
 	switch at := v.adminAddress(); {
 	case awsProgram.MatchString(text) && v.s3OnlyOnNode():
-		return "Only on the node that serves this console: elsewhere, this address can be another cluster’s."
+		return "Only on the host that serves this console: elsewhere, this address can be another cluster’s."
 	case !needsOperator(text) || v.console.cfg.Dev:
 		return ""
 	case forwarded.Secure(v.r):

@@ -175,7 +175,7 @@ func (o object) copyTo(ctx context.Context, to object, head *s3.HeadObjectOutput
 	}
 	out, err := o.S3.CopyObject(ctx, &s3.CopyObjectInput{
 		Bucket: &to.bucket, Key: &to.key, CopySource: aws.String(o.source()), CopySourceIfMatch: head.ETag, IfNoneMatch: free,
-		StorageClass: head.StorageClass, SSEKMSKeyId: head.SSEKMSKeyId, ServerSideEncryption: when(head.SSEKMSKeyId != nil, head.ServerSideEncryption),
+		StorageClass: head.StorageClass, SSEKMSKeyId: head.SSEKMSKeyId, ServerSideEncryption: to.algorithmOfCopy(head), BucketKeyEnabled: bucketKeyOf(head),
 		SSEKMSEncryptionContext: optional(kmsContext),
 		WebsiteRedirectLocation: head.WebsiteRedirectLocation,
 	})
@@ -208,7 +208,7 @@ func (o object) beginCopy(ctx context.Context, to object, head *s3.HeadObjectOut
 		Bucket: &to.bucket, Key: &to.key, Metadata: head.Metadata, Tagging: optional(tags.Encode()), Expires: optional(expires),
 		ContentType: head.ContentType, ContentEncoding: head.ContentEncoding, ContentLanguage: head.ContentLanguage,
 		ContentDisposition: head.ContentDisposition, CacheControl: head.CacheControl, WebsiteRedirectLocation: head.WebsiteRedirectLocation,
-		StorageClass: head.StorageClass, SSEKMSKeyId: head.SSEKMSKeyId, ServerSideEncryption: when(head.SSEKMSKeyId != nil, head.ServerSideEncryption),
+		StorageClass: head.StorageClass, SSEKMSKeyId: head.SSEKMSKeyId, ServerSideEncryption: to.algorithmOfCopy(head), BucketKeyEnabled: bucketKeyOf(head),
 		SSEKMSEncryptionContext: optional(kmsContext),
 	})
 }

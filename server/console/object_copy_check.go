@@ -110,8 +110,9 @@ func (o object) checkEncryptable(to object, head *s3.HeadObjectOutput) error {
 	if err != nil {
 		return err
 	}
+	kms := backend.KMSHeaders{Key: aws.ToString(head.SSEKMSKeyId), Context: kmsContext, BucketKey: aws.ToBool(head.BucketKeyEnabled)}
 	inParts := aws.ToInt64(head.ContentLength) > maxCopy
-	return to.keyProblem(o.inspector().CheckEncryption(o.asUser(), to.bucket, to.key, aws.ToString(head.SSEKMSKeyId), kmsContext, inParts))
+	return to.keyProblem(o.inspector().CheckEncryption(o.asUser(), to.bucket, to.key, kms, inParts))
 }
 
 func (o object) keyProblem(err error) error {

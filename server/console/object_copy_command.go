@@ -99,10 +99,10 @@ func (o object) copyCommand(to object, head *s3.HeadObjectOutput, replace bool) 
 	if err != nil || kmsContext != "" { // the command would have to show it, and S3 lets nobody read it
 		return ""
 	}
-	return to.unlessSuspended(sh("aws s3api copy-object", to.flags(), "--copy-source", o.bucket+"/"+o.key+when(o.version != "", "?versionId="+o.version),
+	copying := sh("aws s3api copy-object", to.flags(), "--copy-source", o.bucket+"/"+o.key+when(o.version != "", "?versionId="+o.version),
 		flag("--copy-source-if-match", aws.ToString(head.ETag)), flag("--if-none-match", when(!replace, "*")), flag("--storage-class", head.StorageClass),
-		flag("--server-side-encryption", when(head.SSEKMSKeyId != nil, head.ServerSideEncryption)), flag("--ssekms-key-id", aws.ToString(head.SSEKMSKeyId)),
-		flag("--website-redirect-location", aws.ToString(head.WebsiteRedirectLocation))))
+		to.encryptionFlags(head), flag("--website-redirect-location", aws.ToString(head.WebsiteRedirectLocation)))
+	return to.unlessSuspended(o.unlessRekeyed(head, copying))
 }
 
 // caveat says how the command differs from the button.

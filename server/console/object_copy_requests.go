@@ -51,7 +51,7 @@ func (r *relocation) permissions(e entry, head *s3.HeadObjectOutput, tags []type
 func (o object) copyPermissions(to object, head *s3.HeadObjectOutput, tags []types.Tag, replace bool) []permission {
 	source := "s3:x-amz-copy-source=" + o.bucket + "/" + o.key + when(o.version != "", "?versionId="+o.version)
 	free := when(!replace, ifNameIsFree)
-	attributes := attributeKeys(head)
+	attributes := to.attributeKeys(head)
 	tagging := tagKeys("s3:RequestObjectTag/", tags)
 	for _, tag := range tags {
 		tagging = append(tagging, "s3:RequestObjectTagKeys="+aws.ToString(tag.Key))
@@ -80,10 +80,10 @@ func (o object) copyPermissions(to object, head *s3.HeadObjectOutput, tags []typ
 }
 
 // attributeKeys returns the condition keys of the headers that give a copy the attributes of its source.
-func attributeKeys(head *s3.HeadObjectOutput) []string {
+func (o object) attributeKeys(head *s3.HeadObjectOutput) []string {
 	return []string{
 		conditionKey("s3:x-amz-storage-class", string(head.StorageClass)),
-		conditionKey("s3:x-amz-server-side-encryption", when(head.SSEKMSKeyId != nil, string(head.ServerSideEncryption))),
+		conditionKey("s3:x-amz-server-side-encryption", string(o.algorithmOfCopy(head))),
 		conditionKey("s3:x-amz-server-side-encryption-aws-kms-key-id", aws.ToString(head.SSEKMSKeyId)),
 		conditionKey("s3:x-amz-website-redirect-location", aws.ToString(head.WebsiteRedirectLocation)),
 	}

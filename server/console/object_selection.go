@@ -34,7 +34,7 @@ func (v *visit) deletion(keys []string, versions bool) bulk {
 }
 
 func (o object) checkDeletable() error {
-	err := o.needs("s3:DeleteObject")
+	err := cmp.Or(o.needs("s3:DeleteObject"), permission{on: o, action: "s3:DeleteObject"}.check())
 	if err != nil || o.version == "" {
 		return err
 	}
@@ -43,7 +43,7 @@ func (o object) checkDeletable() error {
 
 const notObjects = " Symbolic links, FIFOs, sockets and devices are not objects, so they stay where they are."
 
-const kept = "Objects keep their metadata, tags, class, KMS key and encryption context. Their ACLs may be lost, and old versions stay where they are."
+const kept = "Objects keep their metadata, tags, class, KMS key and custom encryption context. Their ACLs may be lost, and old versions stay where they are."
 
 func copyObjects(v *visit, s selection) (*action, error) { return v.relocationForm("Copy", s), nil }
 func moveObjects(v *visit, s selection) (*action, error) { return v.relocationForm("Move", s), nil }
@@ -57,7 +57,7 @@ func (v *visit) relocationForm(title string, s selection) *action {
 	exposed := v.isExposed(v.part("bucket"))
 	return &action{
 		title: title, intro: ui.P(kept, " Without a KMS key they are encrypted as their new bucket says, and in an exposed filesystem not at all.",
-			when(!move, " Copies do not get the retention or legal hold of their originals."),
+			when(!move, " Copies do not get the retention or legal hold of their originals. Where versioning is off or suspended, an object that a copy replaces can be lost for good."),
 			when(exposed, " The originals are files of a filesystem"+when(move, ", and disappear from its mounts too")+". Their owners and permissions are not copied."+notObjects)),
 		fields: []ui.Field{filled(needed("bucket", "To the bucket", ""), v.part("bucket"), v.bucketNames()...), folderField(s.folder), taken, positionField},
 		plan: func(in *input) step {

@@ -89,3 +89,32 @@ func TestCopiesKeepTheEncryptionContext(t *testing.T) {
 		assert.ErrorContains(t, failure(outsider.GetObject(t.Context(), request)), "kms:Decrypt", action.path)
 	}
 }
+
+func TestCopiesKeepTheFormOfEncryption(t *testing.T) {
+	c := start(t, oneNode...)
+	b := c.root.newBucket(t, "staff", "versioning", "on")
+	shell := c.shellFor(rootKey)
+	head := func(key string) *s3.HeadObjectOutput {
+		out, err := c.sdk().HeadObject(t.Context(), &s3.HeadObjectInput{Bucket: new("staff"), Key: &key})
+		require.NoError(t, err, key)
+		return out
+	}
+	require.NoError(t, failure(c.sdk().PutObject(t.Context(), &s3.PutObjectInput{Bucket: new("staff"), Key: new("a"), ServerSideEncryption: "aws:kms", BucketKeyEnabled: new(true)})))
+	b.act(t, b.on("rename", "", "a"), "name", "b")
+	shell(t, b.preview(t, b.on("copy", "", "b"), "to", "pasted").Command)
+	assert.Equal(t, new(true), head("b").BucketKeyEnabled)
+	assert.Equal(t, new(true), head("pasted/b").BucketKeyEnabled)
+
+	require.NoError(t, failure(c.sdk().PutObject(t.Context(), &s3.PutObjectInput{Bucket: new("staff"), Key: new("plain"), ServerSideEncryption: "AES256"})))
+	strict := c.root.userWith(t, "strict", statement("Allow", "*", "s3:*"),
+		`{"Effect": "Deny", "Action": "s3:PutObject", "Resource": "*", "Condition": {"StringNotEquals": {"s3:x-amz-server-side-encryption": "AES256"}}}`)
+	strict.act(t, b.on("copy", "", "plain"), "to", "strict")
+	assert.EqualValues(t, "AES256", head("strict/plain").ServerSideEncryption)
+
+	old := b.preview(t, b.on("copy", "", "plain"), "to", "late").Command
+	require.NoError(t, failure(c.sdk().UpdateObjectEncryption(t.Context(), &s3.UpdateObjectEncryptionInput{
+		Bucket: new("staff"), Key: new("plain"), ObjectEncryption: &types.ObjectEncryptionMemberSSEKMS{Value: types.SSEKMSEncryption{KMSKeyArn: head("b").SSEKMSKeyId}},
+	})))
+	shell(t, "{ "+old+"\n} 2>&1 | grep 'another KMS key'")
+	assert.NotContains(t, c.keys(t, "staff"), "late/plain")
+}

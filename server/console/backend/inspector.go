@@ -34,11 +34,12 @@ func NewInspector(s store.Store, accounts *iam.Service, files *catalog.Catalog, 
 
 // Bucket has the properties that decide which actions a bucket supports.
 type Bucket struct {
-	Owner      string
-	Versioned  bool // now or earlier
-	Suspended  bool // of versioning
-	Lockable   bool
-	Filesystem string // the ID, if the bucket is an exposed directory
+	Owner         string
+	Versioned     bool // now or earlier
+	Suspended     bool // of versioning
+	Lockable      bool
+	DefaultsToKMS bool
+	Filesystem    string // the ID, if the bucket is an exposed directory
 
 	ns  store.NS
 	dir machine.Ino
@@ -54,10 +55,14 @@ func (i *Inspector) Bucket(ctx context.Context, name string) (Bucket, error) {
 		return Bucket{}, err
 	}
 	if !b.Has(bucket.FieldDirectory) {
+		encryption, err := sse.Setting.Of(b)
+		if err != nil {
+			return Bucket{}, err
+		}
 		versioning, err := bucket.Versioning.Of(b)
 		return Bucket{
 			Owner: b.Owner, Versioned: b.Has(bucket.FieldVersioning), Suspended: versioning != nil && versioning.Status != bucket.Enabled,
-			Lockable: b.Has(bucket.FieldLock), ns: b.NS(),
+			Lockable: b.Has(bucket.FieldLock), DefaultsToKMS: encryption != nil && encryption.Mode == sse.KMS, ns: b.NS(),
 		}, err
 	}
 	d, err := filebucket.Decode(b.Doc(bucket.FieldDirectory))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"strconv"
 
 	"github.com/aws/smithy-go"
 
@@ -17,9 +18,15 @@ import (
 // These checks run the steps of S3 that can reject a write, and discard their results. Those of keys
 // act for the caller in their context.
 
+// KMSHeaders are the values of a write's headers for SSE-KMS.
+type KMSHeaders struct {
+	Key, Context string
+	BucketKey    bool
+}
+
 // CheckEncryption fails if a new object cannot be encrypted under a KMS key and context, or without a
 // key under the bucket's default. An upload in parts also decrypts.
-func (i *Inspector) CheckEncryption(ctx context.Context, bucket, key, kmsKey, kmsContext string, inParts bool) error {
+func (i *Inspector) CheckEncryption(ctx context.Context, bucket, key string, kms KMSHeaders, inParts bool) error {
 	b, err := i.meter.Buckets.Lookup(ctx, bucket)
 	if store.Is(err, store.KindNotFound) {
 		return nil // it has no key; S3 reports that it is missing
@@ -32,10 +39,11 @@ func (i *Inspector) CheckEncryption(ctx context.Context, bucket, key, kmsKey, km
 		return err
 	}
 	h := http.Header{}
-	if kmsKey != "" {
+	if kms.Key != "" {
 		h.Set(sse.Header, "aws:kms")
-		h.Set(sse.Header+"-Aws-Kms-Key-Id", kmsKey)
-		h.Set(sse.Header+"-Context", kmsContext)
+		h.Set(sse.Header+"-Aws-Kms-Key-Id", kms.Key)
+		h.Set(sse.Header+"-Context", kms.Context)
+		h.Set(sse.Header+"-Bucket-Key-Enabled", strconv.FormatBool(kms.BucketKey))
 	}
 	choice, err := sse.Choose(h, func() bool { return true }, config)
 	if err != nil || choice.Mode != sse.KMS {
