@@ -101,14 +101,15 @@ func (v *visit) Where(text string) string {
 	case !needsOperator(text) || v.console.cfg.Dev:
 		return ""
 	case forwarded.Secure(v.r):
-		return "After cairn login " + at
+		return "After cairn login " + at + "."
 	}
 	return "On the node that serves this console, as root or as the node’s user."
 }
 
-// notesOn says what a form's command of the AWS CLI needs, and how any command differs from its button.
+// notesOn says where a form's command runs, what the AWS CLI needs, and how the command differs from its button.
 func (v *visit) notesOn(s step) string {
 	notes := []string{
+		v.Where(s.command),
 		s.caveat,
 		cmp.Or(
 			when(s.sweeps, "Unlike the button, the commands do not check first that all can succeed, so they can do only a part."),

@@ -9,6 +9,7 @@ import (
 	"github.com/a-h/templ"
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/server/console/ui"
 )
@@ -68,4 +69,10 @@ func TestCommandsInMessagesNameTheCluster(t *testing.T) {
 	}
 	v.operator = false
 	require.Contains(t, rendered(t, v, ui.Prose("ask for `cairn fs list`")), "<code>cairn fs list --admin 0a1b2c3d.2=http://127.0.0.1:9001</code>")
+}
+
+func TestAFormsNotesSayWhereItsCommandRuns(t *testing.T) {
+	v := onLoopback()
+	v.who = &iam.Identity{}
+	require.Contains(t, v.notesOn(step{command: "cairn fs delete f"}), "On the node that serves this console")
 }

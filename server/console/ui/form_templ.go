@@ -213,7 +213,7 @@ func ActionForm(f *Form) templ.Component {
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
-		templ_7745c5c3_Err = commandBox(commandFor(ctx, f.Command), whereFor(ctx, f.Command)).Render(ctx, templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = commandBox(commandFor(ctx, f.Command), "").Render(ctx, templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
