@@ -5,7 +5,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -52,12 +51,12 @@ func (g *Group) majorityHasRoom() bool {
 // OutOfRoom reports whether this replica leads, and takes only commands that free space.
 func (g *Group) OutOfRoom() bool { return g.IsLeader() && !g.majorityHasRoom() }
 
-// successor returns the furthest of the other voters that answer and have room, or 0.
+// successor returns the furthest of the other voters that answer, have room and are not stalled, or 0.
 func (g *Group) successor() (node placement.NodeID) {
 	var furthest uint64
 	for _, m := range g.Members() {
 		p := g.trans.progress.get(m.serverID(), g.raft.LastIndex())
-		if m.Voter && g.responds(m) && !p.full && !p.muted && p.matched > furthest {
+		if m.Voter && g.responds(m) && !p.full && !p.muted && !p.stalled && p.matched > furthest {
 			node, furthest = m.Node, p.matched
 		}
 	}
@@ -70,15 +69,5 @@ func (g *Group) yieldIfFull() {
 	if !g.h.space.full.Load() || g.raft.State() != raft.Leader || !g.majorityHasRoom() {
 		return
 	}
-	to := g.successor()
-	if to == 0 || g.yielding.Swap(true) {
-		return
-	}
-	g.tasks.run(func() {
-		defer g.yielding.Store(false)
-		err := g.TransferLeadership(g.ctx, to)
-		g.log.Warn("the metadata disk is full; transferring leadership", "to", to, "err", err)
-		// Raft takes no command during a transfer: between two, deletes get their turn.
-		retry.Sleep(g.ctx, g.h.opts.HeartbeatTimeout)
-	})
+	g.yield("the metadata disk is full; transferring leadership")
 }

@@ -36,7 +36,9 @@ type Group struct {
 
 	askedIn atomic.Uint64 // while muted: the term whose leader was asked where its log ends
 
-	yielding atomic.Bool // it hands over because its disk is full
+	yielding atomic.Bool // it hands over because its disk is full, or it is stalled
+
+	applyClock busyClock // of the batch that is being applied
 
 	rewinding atomic.Bool // a rewind of group time runs in the background
 	opened    opened

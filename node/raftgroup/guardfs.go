@@ -35,13 +35,22 @@ type guardFS struct {
 	closing chan struct{} // closed before the Pebble is closed
 
 	serving atomic.Bool // the host has opened and is not stopping
+	waiting busyClock   // of the calls that lack a resource
 }
 
 // await repeats op while it lacks a resource and the host serves.
 func (g *guardFS) await(op func() error) error {
-	return diskfs.RetryWhile(func(err error) bool {
-		return (diskfs.Exhausted(err) || errors.Is(err, syscall.EDQUOT)) && g.serving.Load()
-	}, op)
+	err := op()
+	if err == nil || !g.waitsFor(err) {
+		return err
+	}
+	g.waiting.begin()
+	defer g.waiting.end()
+	return diskfs.RetryWhile(g.waitsFor, op)
+}
+
+func (g *guardFS) waitsFor(err error) bool {
+	return (diskfs.Exhausted(err) || errors.Is(err, syscall.EDQUOT)) && g.serving.Load()
 }
 
 func awaitResult[T any](g *guardFS, op func() (T, error)) (result T, err error) {

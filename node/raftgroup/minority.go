@@ -31,7 +31,7 @@ type outage struct {
 	fellows atomic.Pointer[[]raft.ServerID]
 }
 
-// watchOutages checks each group that has no leader, or misses it.
+// watchOutages checks each group that has no leader, misses it, or is led by a stalled replica here.
 func (h *Host) watchOutages() {
 	t := time.NewTicker(h.opts.HeartbeatTimeout / 4)
 	defer t.Stop()
@@ -42,6 +42,7 @@ func (h *Host) watchOutages() {
 		case <-t.C:
 		}
 		for _, g := range h.running() {
+			g.yieldIfStalled()
 			if _, id := g.raft.LeaderWithID(); id != "" {
 				g.outage.fellows.Store(nil)
 				if g.missesLeader() && !g.outage.succeeding.Swap(true) {

@@ -84,6 +84,7 @@ func (t *transport) serveAppend(ctx context.Context, from raft.ServerID, d *deco
 		t.g.boundLoss(from, c.req.Term)
 	}
 	cond := condition{muted: t.g.muted.Load(), full: t.h.space.full.Load(), leaving: t.h.leaving.Load()}
+	cond.stalled = t.g.stalledFor() > t.h.opts.HeartbeatTimeout
 	return &fabric.Message{Head: encodeAppendReply(r, cond)}, nil
 }
 
@@ -122,6 +123,9 @@ func (t *transport) serveTimeoutNow(ctx context.Context, from raft.ServerID, _ *
 	}
 	if t.g.scrub.quarantined.Load() {
 		return nil, store.Errorf(store.KindUnavailable, "raft call", "%w", errQuarantined)
+	}
+	if t.g.clogged() {
+		return nil, store.Errorf(store.KindUnavailable, "raft call", "%w", errStalled)
 	}
 	// The request has no term, and Raft obeys it in any role. This rejects one that was delayed.
 	if _, leader := t.g.raft.LeaderWithID(); leader != "" && leader != from || !hasVoter(t.g.configuration(), t.g.self) {

@@ -40,18 +40,18 @@ func (g *Group) submit(fn func() raft.Future) error {
 	}
 	future := fn()
 	g.transfer.passing.Add(-1)
-	return g.await(future)
+	return g.awaitEntry(future)
 }
 
 // TransferLeadership hands the leadership to the voter on a node, or, with node 0, to the most
-// advanced one. A voter whose disk is full is passed over if another has room. It returns nil
+// advanced one. A voter that is full or stalled is passed over if another is neither. It returns nil
 // when this replica no longer leads. Writes are rejected for at most two heartbeat timeouts.
 func (g *Group) TransferLeadership(ctx context.Context, to placement.NodeID) error {
 	if err := g.usable(); err != nil {
 		return err
 	}
 	members := g.Members()
-	if m, ok := memberOn(members, to); to == 0 || ok && g.isFull(m) {
+	if m, ok := memberOn(members, to); to == 0 || ok && (g.isFull(m) || g.isStalled(m)) {
 		if successor := g.successor(); successor != 0 {
 			to = successor
 		}
@@ -64,6 +64,21 @@ func (g *Group) TransferLeadership(ctx context.Context, to placement.NodeID) err
 		return store.Errorf(store.KindNotFound, "transfer leadership", "node %d is not another voter of group %d", to, g.id)
 	}
 	return g.transferTo(ctx, m.serverID())
+}
+
+// yield transfers the leadership in the background, if there is a successor, and logs the message.
+func (g *Group) yield(message string) {
+	to := g.successor()
+	if to == 0 || g.yielding.Swap(true) {
+		return
+	}
+	g.tasks.run(func() {
+		defer g.yielding.Store(false)
+		err := g.TransferLeadership(g.ctx, to)
+		g.log.Warn(message, "to", to, "err", err)
+		// Raft takes no command during a transfer: between two, deletes get their turn.
+		retry.Sleep(g.ctx, g.h.opts.HeartbeatTimeout)
+	})
 }
 
 // mostAdvancedVoter returns the other voter with the longest known log, or 0 if there is none.

@@ -191,6 +191,9 @@ func (t *transport) sendVote(id raft.ServerID, c voteCall) (term uint64, granted
 	if t.g.scrub.quarantined.Load() {
 		return 0, false, errQuarantined
 	}
+	if t.g.clogged() {
+		return 0, false, errStalled
+	}
 	b, err := t.call(voteTimeout, id, rpc.RaftVote, func(head []byte) ([]byte, [][]byte) { return c.encode(head), nil })
 	if err != nil {
 		return 0, false, err

@@ -142,6 +142,7 @@ const (
 	flagMuted     = 4
 	flagFull      = 8
 	flagLeaving   = 16
+	flagStalled   = 32
 )
 
 // condition is what a follower says of itself in such a reply.
@@ -149,6 +150,7 @@ type condition struct {
 	muted   bool // it lost a part of its log
 	full    bool // its disk has less than Options.MinFree
 	leaving bool // its host is about to stop
+	stalled bool // see stall.go
 }
 
 func encodeAppendReply(r *raft.AppendEntriesResponse, c condition) []byte {
@@ -165,6 +167,9 @@ func encodeAppendReply(r *raft.AppendEntriesResponse, c condition) []byte {
 	if c.leaving {
 		flags |= flagLeaving
 	}
+	if c.stalled {
+		flags |= flagStalled
+	}
 	if c.muted {
 		flags |= flagMuted
 	}
@@ -177,7 +182,9 @@ func decodeAppendReply(b []byte, r *raft.AppendEntriesResponse) (condition, erro
 	flags := d.u8()
 	r.Success, r.NoRetryBackoff = flags&flagSuccess != 0, flags&flagNoBackoff != 0
 	r.Term, r.LastLog = d.uvarint(), d.uvarint()
-	return condition{muted: flags&flagMuted != 0, full: flags&flagFull != 0, leaving: flags&flagLeaving != 0}, malformed(&d)
+	return condition{
+		muted: flags&flagMuted != 0, full: flags&flagFull != 0, leaving: flags&flagLeaving != 0, stalled: flags&flagStalled != 0,
+	}, malformed(&d)
 }
 
 // voteCall is RequestVote or RequestPreVote; they have the same fields.

@@ -1,0 +1,104 @@
+package raftgroup
+
+import (
+	"errors"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// A replica stalls if a batch of entries takes too long to apply, or if its host waits for a
+// descriptor, memory or quota. Raft does not notice, because the log and the heartbeats still work,
+// so a stalled leader would keep its group from serving. It transfers the leadership instead.
+//
+// A follower reports a stall after HeartbeatTimeout, and a leader acts on its own after
+// WriteTimeout. So a stall that all replicas share, such as a slow command, moves no leadership.
+
+// cloggedBatches is a little below 128, the number of queued batches at which the main loop of
+// hashicorp/raft blocks. A leader cannot transfer its leadership without that loop.
+const cloggedBatches = 112
+
+var errStalled = errors.New("this replica cannot apply entries at present")
+
+// busyClock measures how long operations have been in progress without a break.
+type busyClock struct {
+	mu      sync.Mutex
+	running int
+	since   time.Time
+}
+
+func (c *busyClock) begin() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.running == 0 {
+		c.since = time.Now()
+	}
+	c.running++
+}
+
+func (c *busyClock) end() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.running--
+}
+
+func (c *busyClock) elapsed() time.Duration {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.running == 0 {
+		return 0
+	}
+	return time.Since(c.since)
+}
+
+// stalledFor returns how long this replica has been applying one batch, or waiting for a resource.
+func (g *Group) stalledFor() time.Duration {
+	return max(g.applyClock.elapsed(), g.h.guard.waiting.elapsed())
+}
+
+// isStalled reports whether a follower was stalled when this leader last heard from it.
+func (g *Group) isStalled(m Member) bool {
+	return g.trans.progress.get(m.serverID(), g.raft.LastIndex()).stalled
+}
+
+// clogged reports whether this replica is stalled with too many batches queued to take the
+// leadership and pass it on. Any other stalled replica must campaign: it may have the longest log.
+func (g *Group) clogged() bool {
+	return g.applyClock.elapsed() > g.h.opts.HeartbeatTimeout && g.started.Load() && g.queuedBatches() >= cloggedBatches
+}
+
+// queuedBatches returns the number of committed batches that wait for the state machine.
+func (g *Group) queuedBatches() int {
+	n, _ := strconv.Atoi(g.raft.Stats()["fsm_pending"]) // always a number
+	return n
+}
+
+// yieldIfStalled transfers the leadership of a stalled replica, if another voter can use it.
+func (g *Group) yieldIfStalled() {
+	if g.raft.State() == raft.Leader && g.stalledFor() > g.h.opts.WriteTimeout {
+		g.yield("the metadata store is stalled; transferring leadership. Check the node's limit of open files, its memory and its disk")
+	}
+}
+
+// awaitEntry waits for the outcome of an entry. Raft answers a committed entry only when it is
+// applied, so a former leader that cannot apply gives up, and its callers find the new leader.
+func (g *Group) awaitEntry(f raft.Future) error {
+	done := make(chan error, 1)
+	go func() { done <- f.Error() }()
+	poll := time.NewTicker(g.h.opts.HeartbeatTimeout / 4)
+	defer poll.Stop()
+	for {
+		select {
+		case err := <-done:
+			return err
+		case <-g.ctx.Done():
+			return raft.ErrRaftShutdown
+		case <-poll.C:
+		}
+		if g.raft.State() != raft.Leader && g.stalledFor() > g.h.opts.WriteTimeout {
+			return raft.ErrLeadershipLost
+		}
+	}
+}

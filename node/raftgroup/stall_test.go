@@ -1,0 +1,246 @@
+package raftgroup
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+	"github.com/stretchr/testify/require"
+
+	"github.com/cairn-storage/cairn/store"
+)
+
+// stallCluster has three replicas. The counter "a" is 1, and is only in a table that none has opened.
+type stallCluster struct {
+	*cluster
+	session *Session
+	short   map[*testNode]*gate // the node has no descriptor for a table
+}
+
+func newStallCluster(t *testing.T) *stallCluster {
+	c := &stallCluster{cluster: newCluster(t, 3), session: NewSession(1), short: map[*testNode]*gate{}}
+	for _, n := range c.nodes {
+		short := &gate{}
+		c.short[n] = short
+		n.fs = errorfs.Wrap(n.mem, errorfs.InjectorFunc(func(op errorfs.Op) error {
+			if short.Load() && strings.HasSuffix(op.Path, ".sst") && op.Kind != errorfs.OpFileSync {
+				return syscall.EMFILE
+			}
+			return nil
+		}))
+	}
+	c.startAll()
+	c.add1(c.session, "a")
+	c.converge()
+	for _, n := range c.nodes {
+		require.NoError(t, n.db.Flush())
+	}
+	return c
+}
+
+func (c *stallCluster) follower() *testNode {
+	if c.leader() == c.nodes[0] {
+		return c.nodes[1]
+	}
+	return c.nodes[0]
+}
+
+// endShortage requires that all replicas catch up.
+func (c *stallCluster) endShortage() {
+	for _, short := range c.short {
+		short.Store(false)
+	}
+	c.converge()
+}
+
+func TestLeaderThatCannotApplyHandsOver(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newStallCluster(t)
+		defer c.close()
+		stalled := c.leader()
+		c.short[stalled].Store(true)
+
+		// More commands than there are carriers: some wait in the queue.
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		began := time.Now()
+		var commands []Command
+		errs := make(chan error, carriers+2)
+		for range cap(errs) {
+			cmd := c.session.Begin()
+			cmd.Data = []byte("add a")
+			commands = append(commands, cmd)
+			go func() {
+				_, err := stalled.g.Propose(ctx, cmd)
+				errs <- err
+			}()
+			time.Sleep(c.hb)
+		}
+		for range commands {
+			require.Contains(t, []store.ErrKind{store.KindTimeout, store.KindMoved, store.KindUnavailable}, store.KindOf(<-errs))
+		}
+		require.Less(t, time.Since(began), 5*time.Second)
+
+		c.leader(stalled)
+		for _, cmd := range commands {
+			_, err := c.do(cmd)
+			require.NoError(t, err)
+		}
+		require.EqualValues(t, 1+len(commands), c.read("a"))
+		c.endShortage()
+	})
+}
+
+func TestLeaderThatCannotReadHandsOver(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newStallCluster(t)
+		defer c.close()
+		stalled := c.leader()
+		c.short[stalled].Store(true)
+		go readOn(stalled.g, "a")
+		time.Sleep(5 * time.Second)
+		require.False(t, stalled.g.IsLeader())
+		require.EqualValues(t, 1, c.read("a"))
+		c.endShortage()
+	})
+}
+
+// No resource is lacking here: the replica hangs in a batch, as in a read from a failing disk.
+func TestLeaderThatHangsInABatchHandsOver(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 3)
+		defer c.close()
+		var hangs atomic.Pointer[testNode]
+		for _, n := range c.nodes {
+			n.tweak = func(o *Options) {
+				o.Killpoint = func(point string) {
+					for point == "commit/decided" && hangs.Load() == n {
+						time.Sleep(10 * time.Millisecond)
+					}
+				}
+			}
+		}
+		c.startAll()
+		hangs.Store(c.leader())
+		defer hangs.Store(nil)
+		began := time.Now()
+		require.EqualValues(t, 1, c.add1(NewSession(1), "a"))
+		require.Less(t, time.Since(began), 10*time.Second)
+		hangs.Store(nil)
+		c.converge()
+	})
+}
+
+func TestStalledFollowerIsPassedOver(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newStallCluster(t)
+		defer c.close()
+		stalled := c.follower()
+		c.short[stalled].Store(true)
+		c.add1(c.session, "a")
+		time.Sleep(5 * c.hb)
+
+		first := c.leader()
+		require.False(t, first.g.CanLead(stalled.id))
+		require.NoError(t, first.g.TransferLeadership(t.Context(), stalled.id))
+		began := time.Now()
+		second := c.leader(first)
+		require.Less(t, time.Since(began), time.Second)
+		require.NotSame(t, stalled, second)
+
+		c.endShortage()
+		eventually(t, "the follower can lead again", func() bool { return second.g.CanLead(stalled.id) })
+	})
+}
+
+// The follower stalls too shortly before the transfer for the leader to know. It never becomes ready.
+func TestLeaderThatStallsBeforeItIsReadyHandsOver(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newStallCluster(t)
+		defer c.close()
+		stalled := c.follower()
+		c.short[stalled].Store(true)
+		c.add1(c.session, "a")
+		require.NoError(t, c.leader().g.TransferLeadership(t.Context(), stalled.id))
+		synctest.Wait() // until the former leader has stepped down
+		began := time.Now()
+		require.NotSame(t, stalled, c.leader())
+		require.Greater(t, time.Since(began), time.Second, "the stalled replica led in between")
+		require.Less(t, time.Since(began), 5*time.Second)
+		require.EqualValues(t, 3, c.add1(c.session, "a"))
+		c.endShortage()
+	})
+}
+
+// No other replica can be elected, so the stalled one must pass its log on.
+func TestStalledReplicaWithTheLongestLogIsElectedAndHandsOver(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newStallCluster(t)
+		defer c.close()
+		first, stalled := c.leader(), c.follower()
+		behind := c.nodes[slices.IndexFunc(c.nodes, func(n *testNode) bool { return n != first && n != stalled })]
+		c.partition(behind, true)
+		c.short[stalled].Store(true)
+		c.add1(c.session, "a")
+		time.Sleep(5 * time.Second)
+		c.stop(first)
+		c.partition(behind, false)
+		require.Same(t, behind, c.leader())
+		require.EqualValues(t, 3, c.add1(c.session, "a"))
+		c.endShortage()
+	})
+}
+
+func TestStalledReplicaWithAFullQueueDoesNotCampaign(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newStallCluster(t)
+		defer c.close()
+		stalled := c.follower()
+		c.short[stalled].Store(true)
+		for range cloggedBatches + 1 {
+			c.add1(c.session, "a")
+			time.Sleep(3 * c.hb)
+		}
+		require.Equal(t, cloggedBatches, stalled.g.queuedBatches())
+		for range 10 {
+			leader := c.leader()
+			eventually(t, "equal logs", func() bool {
+				return !slices.ContainsFunc(c.nodes, func(n *testNode) bool { return n.g.raft.LastIndex() != leader.g.raft.LastIndex() })
+			})
+			c.partition(leader, true)
+			eventually(t, "another leader", func() bool {
+				node, _ := stalled.g.Leader()
+				require.NotEqual(t, stalled.id, node)
+				return node != 0 && node != leader.id
+			})
+			c.partition(leader, false)
+			time.Sleep(10 * c.hb)
+		}
+		c.endShortage()
+	})
+}
+
+func TestShortageEverywhereKeepsTheLeader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newStallCluster(t)
+		defer c.close()
+		leader := c.leader()
+		term := leader.g.Stats().Term
+		for _, short := range c.short {
+			short.Store(true)
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+		defer cancel()
+		_, err := leader.g.Propose(ctx, Command{Data: []byte("add a")})
+		require.ErrorIs(t, err, context.DeadlineExceeded)
+		require.Equal(t, term, leader.g.Stats().Term)
+		c.endShortage()
+		eventually(t, "the command is applied", func() bool { return c.read("a") == 2 })
+	})
+}
