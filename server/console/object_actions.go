@@ -40,8 +40,11 @@ func shareObject(v *visit) (*action, error) {
 			in.reject("life", "use a time from 1s to 7d, such as 12h")
 		}
 		endpoint := strings.TrimSuffix(in.text("endpoint"), "/")
+		reach := ""
 		if u, err := url.Parse(endpoint); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || u.Scheme+"://"+u.Host != endpoint {
 			in.reject("endpoint", "use an address such as https://s3.example.com")
+		} else if isLoopback(u.Hostname()) {
+			reach = ". Its address is a loopback address, so it does not reach this cluster from other hosts"
 		}
 		valid := "for " + ui.Seconds(life.Seconds())
 		if v.who.Session != nil && v.who.Session.Expires.Before(clustertime.Now().Add(life)) {
@@ -51,7 +54,7 @@ func shareObject(v *visit) (*action, error) {
 		command := sh("aws "+v.awsFlags(cmp.Or(endpoint, v.s3Endpoint()))+" s3 presign", "s3://"+o.bucket+"/"+o.key, "--expires-in", int(life.Seconds()))
 		return step{
 			command: when(o.version == "", command), // the AWS CLI can share only the current version
-			done:    "The link is valid " + valid, result: func() any { return ui.Command(address) },
+			done:    "The link is valid " + valid + reach, result: func() any { return ui.Command(address) },
 			run: func() error {
 				signed, err := s3.NewPresignClient(v.S3).PresignGetObject(v.ctx, &s3.GetObjectInput{Bucket: &o.bucket, Key: &o.key, VersionId: optional(o.version)},
 					s3.WithPresignExpires(life), s3.WithPresignClientFromClientOptions(func(c *s3.Options) { c.BaseEndpoint = &endpoint }))

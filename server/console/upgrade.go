@@ -15,11 +15,6 @@ func showUpgrade(v *visit) (*ui.Page, error) {
 	if err != nil {
 		return nil, err
 	}
-	verdict := map[string]any{
-		"finalized": ui.Verdict(ui.Good, "No upgrade in progress", fmt.Sprintf("The cluster is at version %d. To upgrade, restart one node after the other with the new binary.", s.Version)),
-		"upgrading": ui.Verdict(ui.Warning, "Upgrading", fmt.Sprintf("Some nodes do not know version %d yet. Restart them with the new binary, one after the other.", s.Target)),
-		"ready":     ui.Verdict(ui.Warning, "Ready to finalize", fmt.Sprintf("All nodes know version %d. Until you finalize, they can return to the earlier release.", s.Target)),
-	}[s.State]
 	slices.SortStableFunc(s.Nodes, func(a, b client.NodeVersion) int { return cmp.Compare(a.MaxVersion, b.MaxVersion) })
 	nodes := ui.NewTable(nil, "Node", "Zone", "State", "Release", "Cluster versions")
 	shown, next := paginate(v, s.Nodes)
@@ -38,8 +33,28 @@ func showUpgrade(v *visit) (*ui.Page, error) {
 	for _, build := range slices.Sorted(maps.Keys(builds)) {
 		mounts.Add(build, ui.Count(builds[build]))
 	}
-	return v.operationsPage([]any{verdict, ui.Card{Title: "Nodes", Body: []any{nodes, next}}, ui.Card{Title: "Mounts", Body: []any{mounts, when(s.MountsError != "", ui.Muted(ui.Prose(s.MountsError)))}}},
+	return v.operationsPage([]any{upgradeVerdict(s), ui.Card{Title: "Nodes", Body: []any{nodes, next}}, ui.Card{Title: "Mounts", Body: []any{mounts, when(s.MountsError != "", ui.Muted(ui.Prose(s.MountsError)))}}},
 		when(s.State == "ready", []ui.Link{primary("Finalize", "/operations/upgrade/finalize")})...), nil
+}
+
+// upgradeVerdict advises no restart while a node is down.
+func upgradeVerdict(s *client.UpgradeStatus) any {
+	tone, word := ui.Good, "No upgrade in progress"
+	state := fmt.Sprintf("The cluster is at version %d.", s.Version)
+	advice := "To upgrade, restart one node after the other with the new binary."
+	switch s.State {
+	case "ready":
+		return ui.Verdict(ui.Warning, "Ready to finalize", fmt.Sprintf("All nodes know version %d. Until you finalize, they can return to the earlier release.", s.Target))
+	case "upgrading":
+		tone, word = ui.Warning, "Upgrading"
+		state = fmt.Sprintf("Some nodes do not know version %d yet.", s.Target)
+		advice = "Restart them with the new binary, one after the other."
+	}
+	if slices.ContainsFunc(s.Nodes, func(n client.NodeVersion) bool { return !n.Up }) {
+		tone = ui.Warning
+		advice = "Not all nodes are up. Bring them back before you restart another one."
+	}
+	return ui.Verdict(tone, word, state+" "+advice)
 }
 
 func finalizeUpgrade(v *visit) (*action, error) {

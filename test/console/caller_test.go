@@ -85,6 +85,8 @@ func TestWhoIsCalling(t *testing.T) {
 		const share = "/buckets/guarded/object/share?key=a"
 		require.Contains(t, u.submit(t, share, "life", "7d").text(), "The link is valid until your session ends")
 		require.Contains(t, u.submit(t, share, "life", "1h").text(), "The link is valid for")
+		require.Contains(t, u.submit(t, share, "endpoint", "http://localhost:9000").text(), "does not reach this cluster from other hosts")
+		require.NotContains(t, u.submit(t, share, "endpoint", "https://s3.example.com").text(), "loopback")
 		require.Regexp(t, "passed MFA.*AWS_SESSION_TOKEN", u.preview(t, share).Notes)
 		require.Contains(t, c.root.preview(t, share).Notes, "With your access key")
 		u.act(t, "/new/user", "name", "by-mfa")

@@ -20,6 +20,7 @@ func TestPagesWhileTheZoneOfTheRootLeaderDies(t *testing.T) {
 	time.Sleep(2 * root.BeatInterval) // until each node has learned of the others' first heartbeats
 	s, err := c.api.Status(t.Context())
 	require.NoError(t, err)
+	assert.Contains(t, c.root.see(t, "/operations/upgrade").text(), "restart one node after the other")
 	leader := s.Metadata.Groups[0].Leader
 	zone := leader[:1]
 	require.NoError(t, failure(c.api.KillZone(t.Context(), zone)))
@@ -37,6 +38,9 @@ func TestPagesWhileTheZoneOfTheRootLeaderDies(t *testing.T) {
 	for path := range strings.FieldsSeq("/nodes/" + leader + " /what-if /operations /operations/repair /operations/jobs /operations/metadata /operations/upgrade") {
 		assert.NotRegexp(t, transportError, c.root.see(t, path).text(), path)
 	}
+	upgrade := c.root.see(t, "/operations/upgrade").text()
+	assert.Contains(t, upgrade, "Bring them back before you restart another one")
+	assert.NotContains(t, upgrade, "restart one node after the other")
 	node := c.root.see(t, "/nodes/"+leader).text()
 	assert.Contains(t, node, "Node "+leader+" does not respond")
 	assert.NotContains(t, node, "leader of")
