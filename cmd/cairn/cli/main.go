@@ -77,7 +77,7 @@ Start with "cairn dev", which runs six nodes in three zones in one process.`,
 	}
 	root.CompletionOptions.HiddenDefaultCmd = false
 	root.PersistentFlags().BoolVar(&g.json, "json", false, "print the result as JSON")
-	root.PersistentFlags().StringVar(&g.admin, "admin", "", "address of the admin API, a saved context, or a running node's directory; ID= before it checks the cluster's ID (default $CAIRN_ADMIN, ./cairn-data, the current context, /var/lib/cairn)")
+	root.PersistentFlags().StringVar(&g.admin, "admin", "", "address of the admin API, a saved context, or a running node's directory; with ID=ADDRESS, the cluster must have that ID (default $CAIRN_ADMIN, ./cairn-data, the current context, /var/lib/cairn)")
 	root.AddCommand(
 		newDevCommand(g), newServerCommand(g), newJoinCommand(g), newConfigCommand(g),
 		newStatusCommand(g), newDoctorCommand(g), newScrubCommand(g), newPlanCommand(g), newApplyCommand(g), newDurabilityCommand(g), newSimulateCommand(g),
