@@ -2,10 +2,10 @@ package raftgroup
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/hashicorp/raft"
 
-	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -51,16 +51,9 @@ func (g *Group) majorityHasRoom() bool {
 // OutOfRoom reports whether this replica leads, and takes only commands that free space.
 func (g *Group) OutOfRoom() bool { return g.IsLeader() && !g.majorityHasRoom() }
 
-// successor returns the furthest of the other voters that answer, have room and are not stalled, or 0.
-func (g *Group) successor() (node placement.NodeID) {
-	var furthest uint64
-	for _, m := range g.Members() {
-		p := g.trans.progress.get(m.serverID(), g.raft.LastIndex())
-		if m.Voter && g.responds(m) && !p.full && !p.muted && !p.stalled && p.matched > furthest {
-			node, furthest = m.Node, p.matched
-		}
-	}
-	return node
+// successorsWithRoom returns the successors whose disks are not full.
+func (g *Group) successorsWithRoom() []Member {
+	return slices.DeleteFunc(g.successors(), g.isFull)
 }
 
 // yieldIfFull hands the leadership over, in the background, if this disk is full and
@@ -69,5 +62,5 @@ func (g *Group) yieldIfFull() {
 	if !g.h.space.full.Load() || g.raft.State() != raft.Leader || !g.majorityHasRoom() {
 		return
 	}
-	g.yield("the metadata disk is full; transferring leadership")
+	g.yield(g.successorsWithRoom(), "the metadata disk is full; transferring leadership")
 }

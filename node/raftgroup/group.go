@@ -336,5 +336,8 @@ func (g *Group) usable() error {
 	if g.h.dead() || g.ctx.Err() != nil {
 		return g.unavailable("the replica is stopped")
 	}
+	if g.leaderBlocked() {
+		return g.unavailable(errLeaderBlocked.Error())
+	}
 	return nil
 }

@@ -21,6 +21,9 @@ func (t *transport) SetHeartbeatHandler(func(raft.RPC)) {}
 
 // sendHeartbeat sends a heartbeat together with those of the other groups.
 func (t *transport) sendHeartbeat(id raft.ServerID, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+	if t.g.leaderBlocked() {
+		return errLeaderBlocked
+	}
 	lanes, err := t.h.peers.to(id)
 	if err != nil {
 		return err

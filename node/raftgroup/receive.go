@@ -124,9 +124,6 @@ func (t *transport) serveTimeoutNow(ctx context.Context, from raft.ServerID, _ *
 	if t.g.scrub.quarantined.Load() {
 		return nil, store.Errorf(store.KindUnavailable, "raft call", "%w", errQuarantined)
 	}
-	if t.g.clogged() {
-		return nil, store.Errorf(store.KindUnavailable, "raft call", "%w", errStalled)
-	}
 	// The request has no term, and Raft obeys it in any role. This rejects one that was delayed.
 	if _, leader := t.g.raft.LeaderWithID(); leader != "" && leader != from || !hasVoter(t.g.configuration(), t.g.self) {
 		return nil, store.Errorf(store.KindUnavailable, "raft call", "this replica has no vote, or has another leader than %s", from)

@@ -13,14 +13,13 @@ import (
 // descriptor, memory or quota. Raft does not notice, because the log and the heartbeats still work,
 // so a stalled leader would keep its group from serving. It transfers the leadership instead.
 //
-// A follower reports a stall after HeartbeatTimeout, and a leader acts on its own after
-// WriteTimeout. So a stall that all replicas share, such as a slow command, moves no leadership.
+// If its queue of batches is full, Raft's main loop is blocked and no transfer is possible. Such a
+// leader stops sending, so that the others elect a new one.
 
-// cloggedBatches is a little below 128, the number of queued batches at which the main loop of
-// hashicorp/raft blocks. A leader cannot transfer its leadership without that loop.
-const cloggedBatches = 112
+// maxQueuedBatches is the capacity of hashicorp/raft's queue for the state machine.
+const maxQueuedBatches = 128
 
-var errStalled = errors.New("this replica cannot apply entries at present")
+var errLeaderBlocked = errors.New("this leader cannot apply entries at present")
 
 // busyClock measures how long operations have been in progress without a break.
 type busyClock struct {
@@ -63,10 +62,12 @@ func (g *Group) isStalled(m Member) bool {
 	return g.trans.progress.get(m.serverID(), g.raft.LastIndex()).stalled
 }
 
-// clogged reports whether this replica is stalled with too many batches queued to take the
-// leadership and pass it on. Any other stalled replica must campaign: it may have the longest log.
-func (g *Group) clogged() bool {
-	return g.applyClock.elapsed() > g.h.opts.HeartbeatTimeout && g.started.Load() && g.queuedBatches() >= cloggedBatches
+// leaderBlocked reports whether this replica leads, and its stall has blocked Raft's main loop.
+func (g *Group) leaderBlocked() bool {
+	if !g.started.Load() || g.raft.State() != raft.Leader {
+		return false
+	}
+	return g.applyClock.elapsed() > g.h.opts.WriteTimeout && g.queuedBatches() >= maxQueuedBatches
 }
 
 // queuedBatches returns the number of committed batches that wait for the state machine.
@@ -75,15 +76,16 @@ func (g *Group) queuedBatches() int {
 	return n
 }
 
-// yieldIfStalled transfers the leadership of a stalled replica, if another voter can use it.
+// yieldIfStalled transfers the leadership of a stalled replica to one that is not stalled. Even a
+// full one serves reads and deletions.
 func (g *Group) yieldIfStalled() {
-	if g.raft.State() == raft.Leader && g.stalledFor() > g.h.opts.WriteTimeout {
-		g.yield("the metadata store is stalled; transferring leadership. Check the node's limit of open files, its memory and its disk")
+	if g.raft.State() == raft.Leader && g.stalledFor() > g.h.opts.WriteTimeout && !g.leaderBlocked() {
+		g.yield(g.successors(), "the metadata store is stalled; transferring leadership. Check the node's limit of open files, its memory and its disk")
 	}
 }
 
 // awaitEntry waits for the outcome of an entry. Raft answers a committed entry only when it is
-// applied, so a former leader that cannot apply gives up, and its callers find the new leader.
+// applied, so a stalled replica that no longer leads gives up, and its callers find the new leader.
 func (g *Group) awaitEntry(f raft.Future) error {
 	done := make(chan error, 1)
 	go func() { done <- f.Error() }()
@@ -97,7 +99,7 @@ func (g *Group) awaitEntry(f raft.Future) error {
 			return raft.ErrRaftShutdown
 		case <-poll.C:
 		}
-		if g.raft.State() != raft.Leader && g.stalledFor() > g.h.opts.WriteTimeout {
+		if g.leaderBlocked() || g.raft.State() != raft.Leader && g.stalledFor() > g.h.opts.WriteTimeout {
 			return raft.ErrLeadershipLost
 		}
 	}

@@ -11,20 +11,25 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
+	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
 )
 
-// stallCluster has three replicas. The counter "a" is 1, and is only in a table that none has opened.
+// stallCluster has the default timeouts. The counter "a" is 1, and is only in a table that none has opened.
 type stallCluster struct {
 	*cluster
 	session *Session
 	short   map[*testNode]*gate // the node has no descriptor for a table
 }
 
-func newStallCluster(t *testing.T) *stallCluster {
-	c := &stallCluster{cluster: newCluster(t, 3), session: NewSession(1), short: map[*testNode]*gate{}}
+func newStallCluster(t *testing.T, voters int) *stallCluster {
+	c := &stallCluster{cluster: newCluster(t, voters), session: NewSession(1), short: map[*testNode]*gate{}}
+	c.hb = time.Second
 	for _, n := range c.nodes {
 		short := &gate{}
 		c.short[n] = short
@@ -61,7 +66,7 @@ func (c *stallCluster) endShortage() {
 
 func TestLeaderThatCannotApplyHandsOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newStallCluster(t)
+		c := newStallCluster(t, 3)
 		defer c.close()
 		stalled := c.leader()
 		c.short[stalled].Store(true)
@@ -80,7 +85,7 @@ func TestLeaderThatCannotApplyHandsOver(t *testing.T) {
 				_, err := stalled.g.Propose(ctx, cmd)
 				errs <- err
 			}()
-			time.Sleep(c.hb)
+			time.Sleep(100 * time.Millisecond)
 		}
 		for range commands {
 			require.Contains(t, []store.ErrKind{store.KindTimeout, store.KindMoved, store.KindUnavailable}, store.KindOf(<-errs))
@@ -99,7 +104,7 @@ func TestLeaderThatCannotApplyHandsOver(t *testing.T) {
 
 func TestLeaderThatCannotReadHandsOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newStallCluster(t)
+		c := newStallCluster(t, 3)
 		defer c.close()
 		stalled := c.leader()
 		c.short[stalled].Store(true)
@@ -139,12 +144,12 @@ func TestLeaderThatHangsInABatchHandsOver(t *testing.T) {
 
 func TestStalledFollowerIsPassedOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newStallCluster(t)
+		c := newStallCluster(t, 3)
 		defer c.close()
 		stalled := c.follower()
 		c.short[stalled].Store(true)
 		c.add1(c.session, "a")
-		time.Sleep(5 * c.hb)
+		time.Sleep(6 * c.hb)
 
 		first := c.leader()
 		require.False(t, first.g.CanLead(stalled.id))
@@ -162,7 +167,7 @@ func TestStalledFollowerIsPassedOver(t *testing.T) {
 // The follower stalls too shortly before the transfer for the leader to know. It never becomes ready.
 func TestLeaderThatStallsBeforeItIsReadyHandsOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newStallCluster(t)
+		c := newStallCluster(t, 3)
 		defer c.close()
 		stalled := c.follower()
 		c.short[stalled].Store(true)
@@ -172,7 +177,7 @@ func TestLeaderThatStallsBeforeItIsReadyHandsOver(t *testing.T) {
 		began := time.Now()
 		require.NotSame(t, stalled, c.leader())
 		require.Greater(t, time.Since(began), time.Second, "the stalled replica led in between")
-		require.Less(t, time.Since(began), 5*time.Second)
+		require.Less(t, time.Since(began), 6*time.Second)
 		require.EqualValues(t, 3, c.add1(c.session, "a"))
 		c.endShortage()
 	})
@@ -181,7 +186,7 @@ func TestLeaderThatStallsBeforeItIsReadyHandsOver(t *testing.T) {
 // No other replica can be elected, so the stalled one must pass its log on.
 func TestStalledReplicaWithTheLongestLogIsElectedAndHandsOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newStallCluster(t)
+		c := newStallCluster(t, 3)
 		defer c.close()
 		first, stalled := c.leader(), c.follower()
 		behind := c.nodes[slices.IndexFunc(c.nodes, func(n *testNode) bool { return n != first && n != stalled })]
@@ -197,49 +202,84 @@ func TestStalledReplicaWithTheLongestLogIsElectedAndHandsOver(t *testing.T) {
 	})
 }
 
-func TestStalledReplicaWithAFullQueueDoesNotCampaign(t *testing.T) {
+// A quarantined follower looks fit, and refuses the leadership.
+func TestStalledLeaderTriesEachSuccessor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newStallCluster(t)
+		c := newStallCluster(t, 5)
 		defer c.close()
-		stalled := c.follower()
+		stalled := c.leader()
+		c.net.SetFaults(func(_, _ placement.NodeID, m fabric.Method) fabric.Fault {
+			return fabric.Fault{DropRequest: m == rpc.RaftExport.Number} // the quarantine lasts
+		})
 		c.short[stalled].Store(true)
-		for range cloggedBatches + 1 {
-			c.add1(c.session, "a")
-			time.Sleep(3 * c.hb)
-		}
-		require.Equal(t, cloggedBatches, stalled.g.queuedBatches())
-		for range 10 {
-			leader := c.leader()
-			eventually(t, "equal logs", func() bool {
-				return !slices.ContainsFunc(c.nodes, func(n *testNode) bool { return n.g.raft.LastIndex() != leader.g.raft.LastIndex() })
-			})
-			c.partition(leader, true)
-			eventually(t, "another leader", func() bool {
-				node, _ := stalled.g.Leader()
-				require.NotEqual(t, stalled.id, node)
-				return node != 0 && node != leader.id
-			})
-			c.partition(leader, false)
-			time.Sleep(10 * c.hb)
-		}
+		go stalled.g.Propose(t.Context(), Command{Data: []byte("add a")})
+		time.Sleep(100 * time.Millisecond)
+		require.NoError(t, c.follower().g.quarantine("test", nil))
+		began := time.Now()
+		c.leader(stalled)
+		require.Less(t, time.Since(began), 6*time.Second)
+		c.net.SetFaults(nil)
 		c.endShortage()
 	})
 }
 
-func TestShortageEverywhereKeepsTheLeader(t *testing.T) {
+func TestStalledLeaderHandsOverToAFullVoter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newStallCluster(t)
+		c := newStallCluster(t, 3)
 		defer c.close()
-		leader := c.leader()
-		term := leader.g.Stats().Term
+		stalled := c.leader()
+		for _, n := range c.nodes {
+			n.setFree(30)
+		}
+		c.short[stalled].Store(true)
+		go readOn(stalled.g, "a")
+		c.leader(stalled)
+		require.EqualValues(t, 1, c.read("a"))
+		c.endShortage()
+	})
+}
+
+// The follower's queue fills before it reports the stall. As a leader it cannot even transfer.
+func TestBlockedLeaderIsReplaced(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newStallCluster(t, 3)
+		defer c.close()
+		first, stalled := c.leader(), c.follower()
+		c.short[stalled].Store(true)
+		var last uint64
+		for stalled.g.queuedBatches() < maxQueuedBatches {
+			last = c.add1(c.session, "a")
+			time.Sleep(2 * time.Millisecond)
+		}
+		require.NoError(t, first.g.TransferLeadership(t.Context(), stalled.id))
+		synctest.Wait()
+		require.Equal(t, raft.Leader, stalled.g.raft.State())
+
+		began := time.Now()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		_, err := stalled.g.ReadIndex(ctx)
+		require.Equal(t, store.KindUnavailable, store.KindOf(err))
+		c.leader(stalled)
+		require.Less(t, time.Since(began), 10*time.Second)
+		require.Equal(t, last+1, c.add1(c.session, "a"))
+		c.endShortage()
+	})
+}
+
+// The followers learn of the commit late, so the leadership can move before they report the stall.
+func TestLeadershipSettlesIfAllReplicasStall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newStallCluster(t, 3)
+		defer c.close()
+		first := c.leader()
+		term := first.g.Stats().Term
 		for _, short := range c.short {
 			short.Store(true)
 		}
-		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
-		defer cancel()
-		_, err := leader.g.Propose(ctx, Command{Data: []byte("add a")})
-		require.ErrorIs(t, err, context.DeadlineExceeded)
-		require.Equal(t, term, leader.g.Stats().Term)
+		go first.g.Propose(t.Context(), Command{Data: []byte("add a")})
+		time.Sleep(time.Minute)
+		require.LessOrEqual(t, first.g.raft.CurrentTerm(), term+2)
 		c.endShortage()
 		eventually(t, "the command is applied", func() bool { return c.read("a") == 2 })
 	})

@@ -1,8 +1,10 @@
 package raftgroup
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -52,8 +54,8 @@ func (g *Group) TransferLeadership(ctx context.Context, to placement.NodeID) err
 	}
 	members := g.Members()
 	if m, ok := memberOn(members, to); to == 0 || ok && (g.isFull(m) || g.isStalled(m)) {
-		if successor := g.successor(); successor != 0 {
-			to = successor
+		if successors := g.successorsWithRoom(); len(successors) > 0 {
+			to = successors[0].Node
 		}
 	}
 	if to == 0 {
@@ -66,18 +68,45 @@ func (g *Group) TransferLeadership(ctx context.Context, to placement.NodeID) err
 	return g.transferTo(ctx, m.serverID())
 }
 
-// yield transfers the leadership in the background, if there is a successor, and logs the message.
-func (g *Group) yield(message string) {
-	to := g.successor()
-	if to == 0 || g.yielding.Swap(true) {
+// successors returns the other voters that respond and are neither muted nor stalled. Those that
+// are full or about to stop come last; among equals, the longest log comes first.
+func (g *Group) successors() []Member {
+	var preferred, others []Member
+	matched := map[placement.NodeID]uint64{}
+	for _, m := range g.Members() {
+		p := g.trans.progress.get(m.serverID(), g.raft.LastIndex())
+		matched[m.Node] = p.matched
+		switch {
+		case !m.Voter || !g.responds(m) || p.muted || p.stalled || p.matched == 0:
+		case p.full || p.leaving:
+			others = append(others, m)
+		default:
+			preferred = append(preferred, m)
+		}
+	}
+	longestFirst := func(a, b Member) int { return cmp.Compare(matched[b.Node], matched[a.Node]) }
+	slices.SortStableFunc(preferred, longestFirst)
+	slices.SortStableFunc(others, longestFirst)
+	return append(preferred, others...)
+}
+
+// yield transfers the leadership in the background, to the first of the voters that takes it.
+// It logs the message for each attempt.
+func (g *Group) yield(voters []Member, message string) {
+	if len(voters) == 0 || g.yielding.Swap(true) {
 		return
 	}
 	g.tasks.run(func() {
 		defer g.yielding.Store(false)
-		err := g.TransferLeadership(g.ctx, to)
-		g.log.Warn(message, "to", to, "err", err)
-		// Raft takes no command during a transfer: between two, deletes get their turn.
-		retry.Sleep(g.ctx, g.h.opts.HeartbeatTimeout)
+		for _, m := range voters {
+			if g.usable() != nil || g.raft.State() != raft.Leader {
+				return
+			}
+			err := g.transferTo(g.ctx, m.serverID())
+			g.log.Warn(message, "to", m.Node, "err", err)
+			// Raft takes no command during a transfer: between two, deletes get their turn.
+			retry.Sleep(g.ctx, g.h.opts.HeartbeatTimeout)
+		}
 	})
 }
 

@@ -135,6 +135,9 @@ func (t *transport) sendAppend(id raft.ServerID, c appendCall, resp *raft.Append
 	if err := t.checkSendTerm(c.req.Term); err != nil {
 		return err
 	}
+	if t.g.leaderBlocked() {
+		return errLeaderBlocked
+	}
 	t.progress.begin(id)
 	b, err := t.call(t.h.opts.WriteTimeout+t.h.opts.HeartbeatTimeout, id, rpc.RaftAppend, c.encode)
 	var cond condition
@@ -190,9 +193,6 @@ func (t *transport) sendVote(id raft.ServerID, c voteCall) (term uint64, granted
 	}
 	if t.g.scrub.quarantined.Load() {
 		return 0, false, errQuarantined
-	}
-	if t.g.clogged() {
-		return 0, false, errStalled
 	}
 	b, err := t.call(voteTimeout, id, rpc.RaftVote, func(head []byte) ([]byte, [][]byte) { return c.encode(head), nil })
 	if err != nil {
