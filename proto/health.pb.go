@@ -541,6 +541,7 @@ type ReplicaReport struct {
 	Unlisted      bool                   `protobuf:"varint,32,opt,name=unlisted,proto3" json:"unlisted,omitempty"`                            // its configuration lacks its incarnation, or has an earlier one as a voter
 	Leaderless    bool                   `protobuf:"varint,33,opt,name=leaderless,proto3" json:"leaderless,omitempty"`                        // it knows no leader
 	OutOfRoom     bool                   `protobuf:"varint,34,opt,name=out_of_room,json=outOfRoom,proto3" json:"out_of_room,omitempty"`       // it leads, and half of the voters were full when it last heard them
+	Stalled       bool                   `protobuf:"varint,35,opt,name=stalled,proto3" json:"stalled,omitempty"`                              // it has waited for seconds to apply entries, or for a resource
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -676,6 +677,13 @@ func (x *ReplicaReport) GetLeaderless() bool {
 func (x *ReplicaReport) GetOutOfRoom() bool {
 	if x != nil {
 		return x.OutOfRoom
+	}
+	return false
+}
+
+func (x *ReplicaReport) GetStalled() bool {
+	if x != nil {
+		return x.Stalled
 	}
 	return false
 }
@@ -1699,7 +1707,7 @@ const file_health_proto_rawDesc = "" +
 	"configured\x12\x18\n" +
 	"\awrapped\x18\x03 \x01(\x04R\awrapped\x12\x14\n" +
 	"\x05error\x18\x04 \x01(\tR\x05error\x12\x14\n" +
-	"\x05proof\x18\x05 \x01(\fR\x05proof\"\xb2\x03\n" +
+	"\x05proof\x18\x05 \x01(\fR\x05proof\"\xcc\x03\n" +
 	"\rReplicaReport\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x14\n" +
 	"\x05leads\x18\x02 \x01(\bR\x05leads\x12\x12\n" +
@@ -1717,7 +1725,8 @@ const file_health_proto_rawDesc = "" +
 	"\n" +
 	"leaderless\x18! \x01(\bR\n" +
 	"leaderless\x12\x1e\n" +
-	"\vout_of_room\x18\" \x01(\bR\toutOfRoom\"N\n" +
+	"\vout_of_room\x18\" \x01(\bR\toutOfRoom\x12\x18\n" +
+	"\astalled\x18# \x01(\bR\astalled\"N\n" +
 	"\vStallReport\x12\x12\n" +
 	"\x04disk\x18\x01 \x01(\rR\x04disk\x12\x15\n" +
 	"\x06for_ms\x18\x02 \x01(\x03R\x05forMs\x12\x14\n" +

@@ -177,6 +177,7 @@ func TestVoterCountsOnlyIfItCanWrite(t *testing.T) {
 		"halted":      func(r *pb.ReportReply) { r.Replicas[1].Halted = "bad entry" },
 		"quarantined": func(r *pb.ReportReply) { r.MetaScrubs = []*pb.MetaScrubReport{{Group: 1, Quarantine: "differs"}} },
 		"behind":      func(r *pb.ReportReply) { r.Replicas[1].Applied = 0 },
+		"stalled":     func(r *pb.ReportReply) { r.Replicas[1].Stalled = true },
 		"wiped":       func(r *pb.ReportReply) { r.Replicas[1].Unlisted = true },
 		"cut off":     func(r *pb.ReportReply) { r.Replicas[1].Leaderless = true },
 		"not open":    func(r *pb.ReportReply) { r.Replicas = r.Replicas[:1] },

@@ -151,7 +151,7 @@ func replicaReport(g *raftgroup.Group, owed map[raftgroup.GroupID]worker.GroupSt
 	st := g.Stats()
 	r := &pb.ReplicaReport{
 		Group: uint32(g.ID()), Leads: g.IsLeader(), Term: st.Term, Commit: st.Commit, Applied: st.Applied, Muted: st.Muted,
-		Last: st.Last, OutOfRoom: g.OutOfRoom(),
+		Last: st.Last, OutOfRoom: g.OutOfRoom(), Stalled: g.Stalled(),
 	}
 	if _, known := g.Leader(); !known {
 		r.Leaderless = true

@@ -57,8 +57,12 @@ func (g *Group) stalledFor() time.Duration {
 	return max(g.applyClock.elapsed(), g.h.guard.waiting.elapsed())
 }
 
-// isStalled reports whether a follower was stalled when this leader last heard from it.
-func (g *Group) isStalled(m Member) bool {
+// Stalled reports whether this replica has been stalled for so long that it should not lead, and
+// no promise should count on it: it stops storing entries once its queue is full.
+func (g *Group) Stalled() bool { return g.stalledFor() > g.h.opts.WriteTimeout }
+
+// reportsStall reports whether a follower was stalled when this leader last heard from it.
+func (g *Group) reportsStall(m Member) bool {
 	return g.trans.progress.get(m.serverID(), g.raft.LastIndex()).stalled
 }
 
@@ -79,7 +83,7 @@ func (g *Group) queuedBatches() int {
 // yieldIfStalled transfers the leadership of a stalled replica to one that is not stalled. Even a
 // full one serves reads and deletions.
 func (g *Group) yieldIfStalled() {
-	if g.raft.State() == raft.Leader && g.stalledFor() > g.h.opts.WriteTimeout && !g.leaderBlocked() {
+	if g.raft.State() == raft.Leader && g.Stalled() && !g.leaderBlocked() {
 		g.yield(g.successors(), "the metadata store is stalled; transferring leadership. Check the node's limit of open files, its memory and its disk")
 	}
 }
@@ -99,7 +103,7 @@ func (g *Group) awaitEntry(f raft.Future) error {
 			return raft.ErrRaftShutdown
 		case <-poll.C:
 		}
-		if g.leaderBlocked() || g.raft.State() != raft.Leader && g.stalledFor() > g.h.opts.WriteTimeout {
+		if g.leaderBlocked() || g.raft.State() != raft.Leader && g.Stalled() {
 			return raft.ErrLeadershipLost
 		}
 	}

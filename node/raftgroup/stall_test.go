@@ -111,8 +111,10 @@ func TestLeaderThatCannotReadHandsOver(t *testing.T) {
 		go readOn(stalled.g, "a")
 		time.Sleep(5 * time.Second)
 		require.False(t, stalled.g.IsLeader())
+		require.True(t, stalled.g.Stalled())
 		require.EqualValues(t, 1, c.read("a"))
 		c.endShortage()
+		eventually(t, "the stall ends", func() bool { return !stalled.g.Stalled() })
 	})
 }
 

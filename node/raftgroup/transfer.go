@@ -53,7 +53,7 @@ func (g *Group) TransferLeadership(ctx context.Context, to placement.NodeID) err
 		return err
 	}
 	members := g.Members()
-	if m, ok := memberOn(members, to); to == 0 || ok && (g.isFull(m) || g.isStalled(m)) {
+	if m, ok := memberOn(members, to); to == 0 || ok && (g.isFull(m) || g.reportsStall(m)) {
 		if successors := g.successorsWithRoom(); len(successors) > 0 {
 			to = successors[0].Node
 		}
