@@ -198,7 +198,7 @@ func (f *Facts) fitnessOf(node uint32, rep, leader *pb.ReplicaReport) (fitness, 
 	case slices.ContainsFunc(report.MetaScrubs, quarantined):
 		return votes, "its metadata is damaged and is being replaced"
 	case rep.Stalled:
-		return votes, "its metadata store is stalled; raise the node's limit of open files, or check its memory and its disk"
+		return votes, "it waits for a file descriptor, memory or quota; raise the node's limit"
 	case rep.Applied+maxLag < leader.GetApplied():
 		return votes, fmt.Sprintf("it is more than %d entries behind", maxLag)
 	case rep.Leaderless && leader != nil:

@@ -33,8 +33,6 @@ func (s scrubbedFSM) Apply(l *raft.Log) any { return s.ApplyBatch([]*raft.Log{l}
 // ApplyBatch implements raft.BatchingFSM.
 func (s scrubbedFSM) ApplyBatch(logs []*raft.Log) []any {
 	g, out := s.g, make([]any, len(logs))
-	g.applyClock.begin()
-	defer g.applyClock.end()
 	g.scrub.applying.Lock()
 	defer g.scrub.applying.Unlock()
 	for done := 0; done < len(logs); {

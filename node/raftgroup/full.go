@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/hashicorp/raft"
-
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -59,8 +57,6 @@ func (g *Group) successorsWithRoom() []Member {
 // yieldIfFull hands the leadership over, in the background, if this disk is full and
 // another leader would take commands.
 func (g *Group) yieldIfFull() {
-	if !g.h.space.full.Load() || g.raft.State() != raft.Leader || !g.majorityHasRoom() {
-		return
-	}
-	g.yield(g.successorsWithRoom(), "the metadata disk is full; transferring leadership")
+	due := func() bool { return g.h.space.full.Load() && g.majorityHasRoom() }
+	g.yield(due, g.successorsWithRoom, "the metadata disk is full; transferring leadership")
 }

@@ -38,8 +38,6 @@ type Group struct {
 
 	yielding atomic.Bool // it hands over because its disk is full, or it is stalled
 
-	applyClock busyClock // of the batch that is being applied
-
 	rewinding atomic.Bool // a rewind of group time runs in the background
 	opened    opened
 

@@ -9,9 +9,10 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A replica stalls if a batch of entries takes too long to apply, or if its host waits for a
-// descriptor, memory or quota. Raft does not notice, because the log and the heartbeats still work,
-// so a stalled leader would keep its group from serving. It transfers the leadership instead.
+// A replica is stalled while its host waits for a descriptor, memory or quota. Raft does not
+// notice, because the log and the heartbeats still work, so a stalled leader would keep its group
+// from serving. It transfers the leadership instead. Slowness alone is no stall: the other replicas
+// may be as slow, and would pass the leadership around.
 //
 // If its queue of batches is full, Raft's main loop is blocked and no transfer is possible. Such a
 // leader stops sending, so that the others elect a new one.
@@ -52,26 +53,21 @@ func (c *busyClock) elapsed() time.Duration {
 	return time.Since(c.since)
 }
 
-// stalledFor returns how long this replica has been applying one batch, or waiting for a resource.
-func (g *Group) stalledFor() time.Duration {
-	return max(g.applyClock.elapsed(), g.h.guard.waiting.elapsed())
-}
-
 // Stalled reports whether this replica has been stalled for so long that it should not lead, and
 // no promise should count on it: it stops storing entries once its queue is full.
-func (g *Group) Stalled() bool { return g.stalledFor() > g.h.opts.WriteTimeout }
+func (g *Group) Stalled() bool { return g.h.guard.waiting.elapsed() > g.h.opts.WriteTimeout }
 
 // reportsStall reports whether a follower was stalled when this leader last heard from it.
 func (g *Group) reportsStall(m Member) bool {
 	return g.trans.progress.get(m.serverID(), g.raft.LastIndex()).stalled
 }
 
-// leaderBlocked reports whether this replica leads, and its stall has blocked Raft's main loop.
+// leaderBlocked reports whether this replica leads other voters, and its stall has blocked Raft's main loop.
 func (g *Group) leaderBlocked() bool {
 	if !g.started.Load() || g.raft.State() != raft.Leader {
 		return false
 	}
-	return g.applyClock.elapsed() > g.h.opts.WriteTimeout && g.queuedBatches() >= maxQueuedBatches
+	return g.Stalled() && g.queuedBatches() >= maxQueuedBatches && len(g.otherVoters()) > 0
 }
 
 // queuedBatches returns the number of committed batches that wait for the state machine.
@@ -83,9 +79,7 @@ func (g *Group) queuedBatches() int {
 // yieldIfStalled transfers the leadership of a stalled replica to one that is not stalled. Even a
 // full one serves reads and deletions.
 func (g *Group) yieldIfStalled() {
-	if g.raft.State() == raft.Leader && g.Stalled() && !g.leaderBlocked() {
-		g.yield(g.successors(), "the metadata store is stalled; transferring leadership. Check the node's limit of open files, its memory and its disk")
-	}
+	g.yield(g.Stalled, g.successors, "the metadata store waits for a file descriptor, memory or quota; transferring leadership. Raise the node's limit")
 }
 
 // awaitEntry waits for the outcome of an entry. Raft answers a committed entry only when it is

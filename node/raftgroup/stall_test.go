@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -118,28 +117,31 @@ func TestLeaderThatCannotReadHandsOver(t *testing.T) {
 	})
 }
 
-// No resource is lacking here: the replica hangs in a batch, as in a read from a failing disk.
-func TestLeaderThatHangsInABatchHandsOver(t *testing.T) {
+func TestSlowReplicasKeepTheirLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3)
+		c.hb = time.Second
 		defer c.close()
-		var hangs atomic.Pointer[testNode]
+		var slow gate
 		for _, n := range c.nodes {
 			n.tweak = func(o *Options) {
 				o.Killpoint = func(point string) {
-					for point == "commit/decided" && hangs.Load() == n {
-						time.Sleep(10 * time.Millisecond)
+					if point == "commit/decided" && slow.Load() {
+						time.Sleep(5 * time.Second)
 					}
 				}
 			}
 		}
 		c.startAll()
-		hangs.Store(c.leader())
-		defer hangs.Store(nil)
-		began := time.Now()
-		require.EqualValues(t, 1, c.add1(NewSession(1), "a"))
-		require.Less(t, time.Since(began), 10*time.Second)
-		hangs.Store(nil)
+		leader := c.leader()
+		term := leader.g.Stats().Term
+		slow.Store(true)
+		for range 10 {
+			_, err := leader.g.Propose(t.Context(), Command{Data: []byte("add a")})
+			require.NoError(t, err)
+		}
+		require.Equal(t, term, leader.g.Stats().Term)
+		slow.Store(false)
 		c.converge()
 	})
 }

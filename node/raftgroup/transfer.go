@@ -90,20 +90,26 @@ func (g *Group) successors() []Member {
 	return append(preferred, others...)
 }
 
-// yield transfers the leadership in the background, to the first of the voters that takes it.
-// It logs the message for each attempt.
-func (g *Group) yield(voters []Member, message string) {
-	if len(voters) == 0 || g.yielding.Swap(true) {
+// yield transfers the leadership in the background, if and while that is due. It tries each
+// successor once, because one that looks fit can refuse, and logs the message for each attempt.
+func (g *Group) yield(due func() bool, successors func() []Member, message string) {
+	next := func(tried []Member) []Member {
+		if g.raft.State() != raft.Leader || !due() || g.usable() != nil {
+			return nil
+		}
+		return slices.DeleteFunc(successors(), func(m Member) bool { return slices.Contains(tried, m) })
+	}
+	if len(next(nil)) == 0 || g.yielding.Swap(true) {
 		return
 	}
 	g.tasks.run(func() {
 		defer g.yielding.Store(false)
-		for _, m := range voters {
-			if g.usable() != nil || g.raft.State() != raft.Leader {
-				return
-			}
-			err := g.transferTo(g.ctx, m.serverID())
-			g.log.Warn(message, "to", m.Node, "err", err)
+		var tried []Member
+		for left := next(tried); len(left) > 0; left = next(tried) {
+			to := left[0]
+			tried = append(tried, to)
+			err := g.transferTo(g.ctx, to.serverID())
+			g.log.Warn(message, "to", to.Node, "err", err)
 			// Raft takes no command during a transfer: between two, deletes get their turn.
 			retry.Sleep(g.ctx, g.h.opts.HeartbeatTimeout)
 		}
