@@ -43,11 +43,20 @@ func (s *succession) crashIn(opcode uint32, repair func(*os.File) (*os.File, err
 		c.serve(m)
 	}
 	kernel, engine := s.pause()
+	// Unlike Pause, Recover keeps the places of files whose release was not answered.
+	var released []OpenFile
+	for _, h := range s.server.bridge.open.list {
+		if h != nil && h.closing.Load() {
+			released = append(released, OpenFile{Place: h.place, Ino: h.ino, released: true})
+		}
+	}
 	s.server.Leave()
 	s.fs.Leave()
 	device, err := repair(os.NewFile(uintptr(fd), device))
 	require.NoError(s.t, err)
 	fs, files := mount.Continue(s.cfg, engine)
+	kernel.Files = append(kernel.Files, released...)
+	files = append(files, make([]mount.File, len(released))...)
 	s.server, err = Adopt(s.server.Dir(), fs, s.o, kernel, files, device)
 	require.NoError(s.t, err)
 	s.fs = fs
