@@ -34,6 +34,7 @@
 //	egress       outbound connections to user-supplied addresses, with an allow list
 //	outbound     retries and timeouts of requests to any S3 store
 //	forwarded    finds the client of an HTTP request behind trusted proxies
+//	listen       explains why a server cannot listen on its address
 //	loopback     serves an HTTP request within the process
 //	nearby       finds the servers with the shortest round trip
 //	kube         a minimal client of the Kubernetes API

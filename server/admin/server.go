@@ -23,6 +23,7 @@ import (
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/internal/durable"
 	"github.com/cairn-storage/cairn/internal/forwarded"
+	"github.com/cairn-storage/cairn/internal/listen"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/objectapi/sse"
 	"github.com/cairn-storage/cairn/objectapi/targets"
@@ -93,7 +94,7 @@ const drainTime = 5 * time.Second
 func Start(cfg Config) (*Server, error) {
 	l, err := net.Listen("tcp", cfg.Addr)
 	if err != nil {
-		return nil, fmt.Errorf("listen for the admin API: %w (is another cairn running? choose an address with --admin)", err)
+		return nil, fmt.Errorf("listen for the admin API (--admin): %w; %s", err, listen.Advice(err))
 	}
 	name, err := tokenOwner(cfg.Dir)
 	if err != nil {

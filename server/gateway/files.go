@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net"
 	"net/netip"
@@ -92,7 +91,7 @@ func StartFiles(cfg FilesConfig) (*Files, error) {
 		})
 		if err != nil {
 			f.API.Close()
-			return nil, fmt.Errorf("%w (is another cairn running? choose an address with --files)", err)
+			return nil, err
 		}
 		f.addr = dialable(f.server.Addr(), cfg.Host)
 	}

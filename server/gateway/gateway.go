@@ -27,6 +27,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/quota"
 	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/internal/forwarded"
+	"github.com/cairn-storage/cairn/internal/listen"
 	"github.com/cairn-storage/cairn/internal/sockio"
 	"github.com/cairn-storage/cairn/objectapi/lifecycle"
 	"github.com/cairn-storage/cairn/objectapi/notify/sinks"
@@ -87,7 +88,7 @@ type Server struct {
 func Start(cfg Config) (*Server, error) {
 	l, err := net.Listen("tcp", cfg.Addr)
 	if err != nil {
-		return nil, fmt.Errorf("listen for S3: %w (is another cairn running? choose an address with --s3)", err)
+		return nil, fmt.Errorf("listen for S3 (--s3): %w; %s", err, listen.Advice(err))
 	}
 	files := quota.New(cfg.Store, cfg.IAM, clustertime.Now, cfg.Logger).Rows(s3api.Present(cfg.Store))
 	g, err := s3api.New(s3api.Config{

@@ -23,6 +23,7 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/host"
 	"github.com/cairn-storage/cairn/blockapi/nbd"
 	"github.com/cairn-storage/cairn/blockapi/nbdauth"
+	"github.com/cairn-storage/cairn/internal/listen"
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -74,7 +75,7 @@ func StartVolumes(cfg VolumesConfig) (_ *Volumes, err error) {
 	v := &Volumes{APIs: map[string]http.Handler{}, name: cfg.Host}
 	if cfg.Addr != "" {
 		if v.listener, err = net.Listen("tcp", cfg.Addr); err != nil {
-			return nil, fmt.Errorf("listen for NBD: %w (is another cairn running? choose an address with --nbd)", err)
+			return nil, fmt.Errorf("listen for NBD (--nbd): %w; %s", err, listen.Advice(err))
 		}
 	}
 	var life context.Context

@@ -39,7 +39,8 @@ func TestVolumesStartAndStop(t *testing.T) {
 		taken := cfg
 		taken.Addr = ":" + port
 		_, err = gateway.StartVolumes(taken)
-		require.ErrorContains(t, err, "choose an address with --nbd")
+		require.ErrorContains(t, err, "--nbd")
+		require.ErrorContains(t, err, "stop the process that uses the address")
 		require.NoError(t, v.Close())
 	}
 }

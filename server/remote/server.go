@@ -21,6 +21,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/qos"
 	"github.com/cairn-storage/cairn/fileapi/traffic"
 	"github.com/cairn-storage/cairn/internal/forwarded"
+	"github.com/cairn-storage/cairn/internal/listen"
 	"github.com/cairn-storage/cairn/internal/sockio"
 	"github.com/cairn-storage/cairn/remote/protocol"
 	"github.com/cairn-storage/cairn/store"
@@ -92,7 +93,7 @@ type Server struct {
 func Start(cfg Config) (*Server, error) {
 	l, err := net.Listen("tcp", cfg.Addr)
 	if err != nil {
-		return nil, fmt.Errorf("listen for filesystem clients: %w", err)
+		return nil, fmt.Errorf("listen for filesystem clients (--files): %w; %s", err, listen.Advice(err))
 	}
 	s := newServer(cfg)
 	if err := s.metrics.register(cfg.Registerer); err != nil {

@@ -1,16 +1,14 @@
 package cli
 
 import (
-	"errors"
 	"fmt"
 	"net"
 	"slices"
-	"syscall"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/cairn-storage/cairn/internal/diskfs"
 	"github.com/cairn-storage/cairn/internal/durable"
+	"github.com/cairn-storage/cairn/internal/listen"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/config"
 )
@@ -58,17 +56,6 @@ func reserve(cfg *config.Config, create bool, ports ...port) (*node.Reservation,
 	return r, nil
 }
 
-// listenAdvice says what to do about an error of net.Listen.
-func listenAdvice(err error) string {
-	switch {
-	case errors.Is(err, syscall.EADDRINUSE):
-		return "stop the process that uses the address, or configure another one"
-	case diskfs.Exhausted(err):
-		return "raise the limit on open files (`ulimit -n`, or LimitNOFILE in a systemd unit), or free memory"
-	}
-	return "configure an address of this machine, with a port that the user may listen on"
-}
-
 // checkPorts fails unless the process can listen on all ports at once.
 func checkPorts(ports []port) error {
 	for _, p := range ports {
@@ -77,7 +64,7 @@ func checkPorts(ports []port) error {
 		}
 		l, err := net.Listen("tcp", p.addr)
 		if err != nil {
-			return fmt.Errorf("listen for %s: %w; %s", p.clients, err, listenAdvice(err))
+			return fmt.Errorf("listen for %s: %w; %s", p.clients, err, listen.Advice(err))
 		}
 		defer l.Close()
 	}

@@ -1,4 +1,4 @@
-package cli
+package listen
 
 import (
 	"net"
@@ -8,12 +8,12 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestListenAdviceFitsTheError(t *testing.T) {
+func TestAdviceFitsTheError(t *testing.T) {
 	for errno, want := range map[syscall.Errno]string{
 		syscall.EADDRINUSE:    "stop the process",
 		syscall.EMFILE:        "limit on open files",
 		syscall.EADDRNOTAVAIL: "an address of this machine",
 	} {
-		require.Contains(t, listenAdvice(&net.OpError{Op: "listen", Err: errno}), want)
+		require.Contains(t, Advice(&net.OpError{Op: "listen", Err: errno}), want)
 	}
 }
