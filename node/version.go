@@ -22,6 +22,14 @@ func (m *member) ClusterVersion() version.Cluster {
 	return max(version.Active(m.id.ClusterVersion), m.root.View().Version())
 }
 
+// hostVersion is ClusterVersion for the Raft host, which starts before the root client exists.
+func (n *Node) hostVersion() version.Cluster {
+	if n.fence.history.view.Load() == nil { // stored after n.root
+		return version.Active(n.id.ClusterVersion)
+	}
+	return n.ClusterVersion()
+}
+
 // openVersion runs before any stored state is opened. It rejects a binary that does not fit the
 // directory, and rewrites an identity of the first release so that that release rejects it.
 func (n *Node) openVersion() error {

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
@@ -177,7 +178,8 @@ func TestVoterCountsOnlyIfItCanWrite(t *testing.T) {
 		"halted":      func(r *pb.ReportReply) { r.Replicas[1].Halted = "bad entry" },
 		"quarantined": func(r *pb.ReportReply) { r.MetaScrubs = []*pb.MetaScrubReport{{Group: 1, Quarantine: "differs"}} },
 		"behind":      func(r *pb.ReportReply) { r.Replicas[1].Applied = 0 },
-		"stalled":     func(r *pb.ReportReply) { r.Replicas[1].Stalled = true },
+		"stalled":     func(r *pb.ReportReply) { markStalled(r.Replicas[1], version.V4) },
+		"stalled, V3": func(r *pb.ReportReply) { markStalled(r.Replicas[1], version.V3) },
 		"wiped":       func(r *pb.ReportReply) { r.Replicas[1].Unlisted = true },
 		"cut off":     func(r *pb.ReportReply) { r.Replicas[1].Leaderless = true },
 		"not open":    func(r *pb.ReportReply) { r.Replicas = r.Replicas[:1] },
@@ -190,6 +192,17 @@ func TestVoterCountsOnlyIfItCanWrite(t *testing.T) {
 		require.False(t, without(t, f, 2).Writable(), name)
 		require.True(t, without(t, f, 3).Writable(), name)
 	}
+}
+
+func TestStallIsReportedInTheFormatOfTheClusterVersion(t *testing.T) {
+	before, after := wellCluster(t, "a1", "b1", "c1"), wellCluster(t, "a1", "b1", "c1")
+	old, current := before.Reports[3].Replicas[1], after.Reports[3].Replicas[1]
+	markStalled(old, version.V3)
+	markStalled(current, version.V4)
+	require.False(t, old.Stalled)
+	require.NotEmpty(t, old.Halted, "release 0.2.0 knows only this field")
+	require.Empty(t, current.Halted)
+	require.Equal(t, Compute(after).Conditions, Compute(before).Conditions)
 }
 
 // The other voters of a half see a hung one respond, and wait for an election instead of serving reads.

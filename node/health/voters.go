@@ -170,7 +170,7 @@ func (f *Facts) replicaStatus(node, group uint32, leader *pb.ReplicaReport) Repl
 		}
 	case rep == nil:
 		r.State, r.Reason = "missing", "the node has not opened it yet"
-	case rep.Halted != "":
+	case rep.Halted != "" && rep.Halted != stallReason:
 		r.State = "halted"
 		r.Reason = rep.Halted
 		r.fitness = stuck
@@ -197,8 +197,8 @@ func (f *Facts) fitnessOf(node uint32, rep, leader *pb.ReplicaReport) (fitness, 
 	switch {
 	case slices.ContainsFunc(report.MetaScrubs, quarantined):
 		return votes, "its metadata is damaged and is being replaced"
-	case rep.Stalled:
-		return votes, "it waits for a file descriptor, memory or quota; raise the node's limit"
+	case rep.Stalled || rep.Halted == stallReason:
+		return votes, stallReason
 	case rep.Applied+maxLag < leader.GetApplied():
 		return votes, fmt.Sprintf("it is more than %d entries behind", maxLag)
 	case rep.Leaderless && leader != nil:

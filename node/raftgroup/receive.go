@@ -84,7 +84,7 @@ func (t *transport) serveAppend(ctx context.Context, from raft.ServerID, d *deco
 		t.g.boundLoss(from, c.req.Term)
 	}
 	cond := condition{muted: t.g.muted.Load(), full: t.h.space.full.Load(), leaving: t.h.leaving.Load()}
-	cond.stalled = t.h.guard.waiting.elapsed() > t.h.opts.HeartbeatTimeout
+	cond.stalled = t.h.announcesStall()
 	return &fabric.Message{Head: encodeAppendReply(r, cond)}, nil
 }
 

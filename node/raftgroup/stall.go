@@ -4,9 +4,12 @@ import (
 	"errors"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/cairn-storage/cairn/internal/version"
 )
 
 // A replica is stalled while its host waits for a descriptor, memory or quota. Raft does not
@@ -26,14 +29,15 @@ var errLeaderBlocked = errors.New("this leader cannot apply entries at present")
 type busyClock struct {
 	mu      sync.Mutex
 	running int
-	since   time.Time
+	since   atomic.Pointer[time.Time] // nil if none is running; every command reads it
 }
 
 func (c *busyClock) begin() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.running == 0 {
-		c.since = time.Now()
+		now := time.Now()
+		c.since.Store(&now)
 	}
 	c.running++
 }
@@ -42,20 +46,27 @@ func (c *busyClock) end() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.running--
+	if c.running == 0 {
+		c.since.Store(nil)
+	}
 }
 
 func (c *busyClock) elapsed() time.Duration {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.running == 0 {
+	since := c.since.Load()
+	if since == nil {
 		return 0
 	}
-	return time.Since(c.since)
+	return time.Since(*since)
 }
 
 // Stalled reports whether this replica has been stalled for so long that it should not lead, and
 // no promise should count on it: it stops storing entries once its queue is full.
 func (g *Group) Stalled() bool { return g.h.guard.waiting.elapsed() > g.h.opts.WriteTimeout }
+
+// announcesStall reports whether this host's replies tell leaders that it is stalled.
+func (h *Host) announcesStall() bool {
+	return h.guard.waiting.elapsed() > h.opts.HeartbeatTimeout && h.opts.ClusterVersion() >= version.V4
+}
 
 // reportsStall reports whether a follower was stalled when this leader last heard from it.
 func (g *Group) reportsStall(m Member) bool {
