@@ -238,7 +238,8 @@ type RaftReplica struct {
 	Node string `json:"node"`
 	Zone string `json:"zone"`
 	// State is leader, follower, learner (not voting yet), silent (unreachable), missing, halted, muted
-	// (non-voting until it has caught up), or hung (its disk completes no writes).
+	// (non-voting until it has caught up), hung (its disk completes no writes), or stalled (its node
+	// lacks file descriptors, memory or quota).
 	State   string `json:"state"`
 	Reason  string `json:"why,omitempty"`
 	Applied uint64 `json:"applied"` // the index of the last applied log entry

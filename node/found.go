@@ -7,6 +7,7 @@ import (
 	"net"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/listen"
 	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/fabric"
@@ -90,7 +91,7 @@ const awaitedFor = 2 * time.Second
 func Unawaited(ctx context.Context, cfg *config.Config) error {
 	l, err := net.Listen("tcp", cfg.Listen)
 	if err != nil {
-		return fmt.Errorf("listen for other nodes: %w", err)
+		return fmt.Errorf("listen for other nodes: %w; %s", err, listen.Advice(err))
 	}
 	ctx, cancel := context.WithTimeout(ctx, awaitedFor)
 	defer cancel()

@@ -541,7 +541,7 @@ type ReplicaReport struct {
 	Unlisted      bool                   `protobuf:"varint,32,opt,name=unlisted,proto3" json:"unlisted,omitempty"`                            // its configuration lacks its incarnation, or has an earlier one as a voter
 	Leaderless    bool                   `protobuf:"varint,33,opt,name=leaderless,proto3" json:"leaderless,omitempty"`                        // it knows no leader
 	OutOfRoom     bool                   `protobuf:"varint,34,opt,name=out_of_room,json=outOfRoom,proto3" json:"out_of_room,omitempty"`       // it leads, and half of the voters were full when it last heard them
-	Stalled       bool                   `protobuf:"varint,35,opt,name=stalled,proto3" json:"stalled,omitempty"`                              // its node has waited for seconds for a descriptor, memory or quota; from cluster version 4
+	Stalled       bool                   `protobuf:"varint,35,opt,name=stalled,proto3" json:"stalled,omitempty"`                              // its node has waited for seconds for a descriptor, memory or quota; only to nodes that know cluster version 4
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -47,6 +47,11 @@ func quorumAdvice(g Group) string {
 	if len(g.Replicas) == 1 && g.Replicas[0].State == hungWord {
 		return "see the condition metadata-disk-hung of " + g.Replicas[0].Node
 	}
+	for _, r := range g.Replicas {
+		if r.State == stalledWord {
+			return fmt.Sprintf("check the replica on %s: %s", r.Node, r.Reason)
+		}
+	}
 	return fmt.Sprintf("bring back its nodes: %s; if they are lost, see `cairn recover --help`", list(silent(g)))
 }
 

@@ -11,7 +11,6 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
@@ -178,8 +177,7 @@ func TestVoterCountsOnlyIfItCanWrite(t *testing.T) {
 		"halted":      func(r *pb.ReportReply) { r.Replicas[1].Halted = "bad entry" },
 		"quarantined": func(r *pb.ReportReply) { r.MetaScrubs = []*pb.MetaScrubReport{{Group: 1, Quarantine: "differs"}} },
 		"behind":      func(r *pb.ReportReply) { r.Replicas[1].Applied = 0 },
-		"stalled":     func(r *pb.ReportReply) { markStalled(r.Replicas[1], version.V4) },
-		"stalled, V3": func(r *pb.ReportReply) { markStalled(r.Replicas[1], version.V3) },
+		"stalled":     func(r *pb.ReportReply) { r.Replicas[1].Stalled = true },
 		"wiped":       func(r *pb.ReportReply) { r.Replicas[1].Unlisted = true },
 		"cut off":     func(r *pb.ReportReply) { r.Replicas[1].Leaderless = true },
 		"not open":    func(r *pb.ReportReply) { r.Replicas = r.Replicas[:1] },
@@ -194,17 +192,6 @@ func TestVoterCountsOnlyIfItCanWrite(t *testing.T) {
 	}
 }
 
-func TestStallIsReportedInTheFormatOfTheClusterVersion(t *testing.T) {
-	before, after := wellCluster(t, "a1", "b1", "c1"), wellCluster(t, "a1", "b1", "c1")
-	old, current := before.Reports[3].Replicas[1], after.Reports[3].Replicas[1]
-	markStalled(old, version.V3)
-	markStalled(current, version.V4)
-	require.False(t, old.Stalled)
-	require.NotEmpty(t, old.Halted, "release 0.2.0 knows only this field")
-	require.Empty(t, current.Halted)
-	require.Equal(t, Compute(after).Conditions, Compute(before).Conditions)
-}
-
 // The other voters of a half see a hung one respond, and wait for an election instead of serving reads.
 func TestHungVoterPreventsReadsWithoutAMajority(t *testing.T) {
 	f := sixNodes(t)
@@ -212,6 +199,33 @@ func TestHungVoterPreventsReadsWithoutAMajority(t *testing.T) {
 	require.False(t, without(t, f, 3, 4).Readable())
 	require.True(t, without(t, f, 3, 4, 6).Readable())
 	require.Contains(t, Compute(f).Summary, "1 node, not of a zone")
+}
+
+func stallReplicas(f *Facts, nodes ...placement.NodeID) {
+	for _, node := range nodes {
+		for _, r := range f.Reports[node].Replicas {
+			r.Stalled = true
+		}
+	}
+}
+
+func TestStalledVoterPreventsReadsWithoutAMajority(t *testing.T) {
+	f := sixNodes(t)
+	stallReplicas(f, 6)
+	require.False(t, without(t, f, 3, 4).Readable())
+	require.True(t, without(t, f, 3, 4, 6).Readable())
+	require.Contains(t, Compute(f).Summary, "1 node, not of a zone")
+}
+
+func TestStalledMajorityIsNoQuorum(t *testing.T) {
+	f := wellCluster(t, "a1", "b1", "c1")
+	stallReplicas(f, 2, 3)
+	s := Compute(f)
+	require.Error(t, s.Serving(true))
+	for _, name := range []string{"no-quorum", "no-root-quorum"} {
+		require.Contains(t, conditionNamed(t, s, name).Next, "raise the node's limit")
+		require.NotContains(t, conditionNamed(t, s, name).Next, "recover")
+	}
 }
 
 func TestBlockedReportNamesTheHungDisk(t *testing.T) {

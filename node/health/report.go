@@ -1,7 +1,6 @@
 package health
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"os"
@@ -14,7 +13,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cairn-storage/cairn/internal/bootid"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/clock"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/fabric"
@@ -30,9 +28,6 @@ import (
 // MirrorMovesFrom, followed by a path, is the mirror problem that a node reports until its mirror
 // has left that disk. Other nodes match it, so it must not change.
 const MirrorMovesFrom = "the mirror is moving from "
-
-// stallReason says why a replica is stalled. Other nodes match it, so it must not change.
-const stallReason = "it waits for a file descriptor, memory or quota; raise the node's limit"
 
 // Source is where a node's report comes from. Its functions may be called from
 // any goroutine; Owed, Fills, Pace, Orphans and Scrub may return nil.
@@ -80,9 +75,6 @@ func (s *Source) report(ctx context.Context, stalls []*pb.StallReport) *pb.Repor
 	for _, g := range s.Groups() {
 		replica := replicaReport(g, owed)
 		replica.Unlisted = !s.listedIn(g)
-		if g.Stalled() {
-			markStalled(replica, s.View.Version())
-		}
 		if g.ID() != root.Group && (replica.Leads || replica.Leaderless) {
 			replica.Backlog = readBacklog(g, deadline)
 		}
@@ -159,7 +151,7 @@ func replicaReport(g *raftgroup.Group, owed map[raftgroup.GroupID]worker.GroupSt
 	st := g.Stats()
 	r := &pb.ReplicaReport{
 		Group: uint32(g.ID()), Leads: g.IsLeader(), Term: st.Term, Commit: st.Commit, Applied: st.Applied, Muted: st.Muted,
-		Last: st.Last, OutOfRoom: g.OutOfRoom(),
+		Last: st.Last, OutOfRoom: g.OutOfRoom(), Stalled: g.Stalled(),
 	}
 	if _, known := g.Leader(); !known {
 		r.Leaderless = true
@@ -179,16 +171,6 @@ func replicaReport(g *raftgroup.Group, owed map[raftgroup.GroupID]worker.GroupSt
 		r.Owed = owedReport(o)
 	}
 	return r
-}
-
-// markStalled reports a replica's stall. Before cluster version 4 the report says that the replica
-// has halted, so that nodes of every release make no promise that counts on it.
-func markStalled(r *pb.ReplicaReport, active version.Cluster) {
-	if active >= version.V4 {
-		r.Stalled = true
-		return
-	}
-	r.Halted = cmp.Or(r.Halted, stallReason)
 }
 
 func owedReport(o worker.GroupStats) *pb.OwedReport {

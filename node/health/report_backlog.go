@@ -23,6 +23,9 @@ const (
 // before it acknowledges it, so its backlog covers every acknowledged blob.
 func readBacklog(g *raftgroup.Group, deadline time.Time) *pb.BacklogReport {
 	r := &pb.BacklogReport{Incomplete: true}
+	if g.Stalled() {
+		return r // a read could wait for as long as the stall lasts
+	}
 	rows, err := g.ReadLocal()
 	if err != nil {
 		return r // the replica's report says that it is halted or quarantined

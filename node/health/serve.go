@@ -2,6 +2,8 @@ package health
 
 import (
 	"context"
+	"errors"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -59,8 +61,10 @@ func (s *Server) handle(ctx context.Context, from fabric.Peer, _ *pb.Empty) (*pb
 	defer s.running.Done()
 	stalls := s.source.Stalls()
 	r := s.unlessBlocked(len(stalls) > 0, func() *pb.ReportReply { return s.source.report(ctx, stalls) })
-	if r == nil && from.Node != s.source.Node && !knowsBlocked(s.source.View.Node(from.Node)) {
-		return nil, store.Errorf(store.KindUnavailable, "report", "%w", errBlocked)
+	if from.Node != s.source.Node && !knowsBlocked(s.source.View.Node(from.Node)) {
+		if err := withheld(r); err != nil {
+			return nil, store.Errorf(store.KindUnavailable, "report", "%w", err)
+		}
 	}
 	if r == nil {
 		r = s.source.basics(stalls)
@@ -71,8 +75,22 @@ func (s *Server) handle(ctx context.Context, from fabric.Peer, _ *pb.Empty) (*pb
 	return r, nil
 }
 
-// knowsBlocked reports whether a node reads [pb.ReportReply.Blocked]. Release 0.2.0 would take such a
-// report for that of a working node without replicas or disks.
+var errStalled = errors.New("it waits for a file descriptor, memory or quota; raise the node's limit")
+
+// withheld returns the error that a node of release 0.2.0 gets in place of a report that it would
+// misread, or nil. r is nil if the report is blocked.
+func withheld(r *pb.ReportReply) error {
+	switch {
+	case r == nil:
+		return errBlocked
+	case slices.ContainsFunc(r.Replicas, (*pb.ReplicaReport).GetStalled):
+		return errStalled
+	}
+	return nil
+}
+
+// knowsBlocked reports whether a node reads [pb.ReportReply.Blocked] and [pb.ReplicaReport.Stalled].
+// Release 0.2.0 would take such a report for that of a working node.
 func knowsBlocked(caller *pb.NodeRow) bool {
 	return version.Cluster(caller.GetMaxVersion()) >= version.V4
 }

@@ -21,3 +21,10 @@ func TestOlderNodesGetAnErrorForABlockedReport(t *testing.T) {
 	_, err := s.handle(t.Context(), fabric.Peer{Node: 2}, nil)
 	require.ErrorContains(t, err, errBlocked.Error())
 }
+
+func TestOlderNodesGetAnErrorForAStalledReplica(t *testing.T) {
+	r := &pb.ReportReply{Replicas: []*pb.ReplicaReport{{Group: 0}, {Group: 1}}}
+	require.NoError(t, withheld(r))
+	r.Replicas[1].Stalled = true
+	require.ErrorIs(t, withheld(r), errStalled)
+}

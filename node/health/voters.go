@@ -26,6 +26,9 @@ const (
 	takesWrite // in good order
 )
 
+// stalledWord is the state of a replica whose node lacks a resource.
+const stalledWord = "stalled"
+
 // metadata describes the Raft groups after a loss, from the reports of their replicas.
 func (f *Facts) metadata(loss Loss) Metadata {
 	m := Metadata{Margin: "holds nothing", Groups: []Group{}}
@@ -170,9 +173,13 @@ func (f *Facts) replicaStatus(node, group uint32, leader *pb.ReplicaReport) Repl
 		}
 	case rep == nil:
 		r.State, r.Reason = "missing", "the node has not opened it yet"
-	case rep.Halted != "" && rep.Halted != stallReason:
+	case rep.Halted != "":
 		r.State = "halted"
 		r.Reason = rep.Halted
+		r.fitness = stuck
+	case rep.Stalled:
+		r.State = stalledWord
+		r.Reason = errStalled.Error()
 		r.fitness = stuck
 	case rep.Muted:
 		r.State = "muted"
@@ -197,8 +204,6 @@ func (f *Facts) fitnessOf(node uint32, rep, leader *pb.ReplicaReport) (fitness, 
 	switch {
 	case slices.ContainsFunc(report.MetaScrubs, quarantined):
 		return votes, "its metadata is damaged and is being replaced"
-	case rep.Stalled || rep.Halted == stallReason:
-		return votes, stallReason
 	case rep.Applied+maxLag < leader.GetApplied():
 		return votes, fmt.Sprintf("it is more than %d entries behind", maxLag)
 	case rep.Leaderless && leader != nil:

@@ -18,6 +18,7 @@ import (
 	"github.com/cairn-storage/cairn/internal/bootid"
 	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/internal/idlegc"
+	"github.com/cairn-storage/cairn/internal/listen"
 	"github.com/cairn-storage/cairn/internal/obs"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/config"
@@ -121,7 +122,7 @@ func (p *process) startNode(ctx context.Context) error {
 	}
 	l, err := net.Listen("tcp", p.cfg.Listen)
 	if err != nil {
-		return fmt.Errorf("listen for other nodes: %w", err)
+		return fmt.Errorf("listen for other nodes: %w; %s", err, listen.Advice(err))
 	}
 	p.fabric = fabric.NewGRPC(id.Node, creds.TLS())
 	p.node, err = node.Open(p.cfg, node.Options{

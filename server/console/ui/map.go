@@ -42,7 +42,7 @@ func ToneOf(state string) Tone {
 	switch state {
 	case "up", "healthy", "leader", "available", "in-use", "completed", "enabled", "Enabled", "Active", "OK", "finalized":
 		return Good
-	case "down", "failed", "unavailable", "critical", "error", "silent", "missing", "halted", "hung", "blocked", "ALARM":
+	case "down", "failed", "unavailable", "critical", "error", "silent", "missing", "halted", "hung", "stalled", "blocked", "ALARM":
 		return Bad
 	case "degraded", "suspect", "slow", "full", "warning", "draining", "out", "unknown", "muted", "forming", "upgrading", "PendingDeletion":
 		return Warning
