@@ -174,11 +174,16 @@ func (s *logStore) await(w *raftlog.Write) error {
 }
 
 func (s *logStore) hungError() error {
-	return &store.Error{
+	e := &store.Error{
 		Op: "write raft log", Kind: store.KindTimeout, Resource: fmt.Sprintf("group %d", s.id),
 		Err:  fmt.Errorf("the disk did not complete a write within %v", s.h.opts.WriteTimeout),
 		Hint: "check the disk of this node's metadata directory",
 	}
+	if s.h.guard.waiting.elapsed() > 0 {
+		e.Err = fmt.Errorf("a write has waited for %v for a file descriptor, memory or quota", s.h.opts.WriteTimeout)
+		e.Hint = "raise the node's limit"
+	}
+	return e
 }
 
 // DeleteRange implements raft.LogStore. Raft removes a prefix when its entries

@@ -122,9 +122,12 @@ func TestLeaderThatCannotReadHandsOver(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		require.False(t, stalled.g.IsLeader())
 		require.True(t, stalled.g.Stalled())
+		log := &logStore{h: stalled.Host}
+		require.ErrorContains(t, log.hungError(), "file descriptor")
 		require.EqualValues(t, 1, c.read("a"))
 		c.endShortage()
 		eventually(t, "the stall ends", func() bool { return !stalled.g.Stalled() })
+		require.ErrorContains(t, log.hungError(), "the disk did not complete")
 	})
 }
 
