@@ -18,13 +18,15 @@ import (
 
 // serveReport answers those who ask how this node is.
 func (n *Node) serveReport(ctx context.Context) {
+	probes := n.startWriteProbes(ctx)
 	server := health.Serve(n.fabric, health.Source{
 		Node: n.id.Node, Build: Version, Started: n.started, Clock: n.clock,
-		Incarnation: n.id.Incarnation, Stalls: n.startWriteProbes(ctx).stalls,
+		Incarnation: n.id.Incarnation, Stalls: probes.stalls,
 		Host: n.host, Groups: n.Groups, Disks: n.disks.data.ByID, Journal: n.disks.holders.Stats, View: n.root.View(),
 		Owed: n.owed, Mirror: n.mirror.state, Uncompared: n.uncompared,
 		Complete: func(r *pb.ReportReply) {
 			r.SplitFrom = n.fence.givenUp.splitFrom()
+			r.FewDescriptors = probes.headroom.Low()
 			r.OffsiteTarget = n.cfg.Offsite.Target
 			n.mirror.report(r)
 			n.completeReport(r)

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"syscall"
 
+	"github.com/cairn-storage/cairn/internal/diskfs"
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/data/disk"
@@ -21,8 +22,9 @@ import (
 
 // writeProbes watches the metadata disk and the open data disks of a node.
 type writeProbes struct {
-	meta   *writeprobe.Probe
-	mirror *mirror.FS // may be nil
+	headroom diskfs.Headroom
+	meta     *writeprobe.Probe
+	mirror   *mirror.FS // may be nil
 
 	mu    sync.Mutex
 	disks map[*disk.Disk]diskProbe
@@ -40,6 +42,7 @@ func (n *Node) startWriteProbes(ctx context.Context) *writeProbes {
 	n.running.Go(func() { p.meta.Run(ctx) })
 	n.running.Go(func() {
 		for retry.Sleep(ctx, writeprobe.Interval) == nil {
+			p.headroom.Sample()
 			p.follow(ctx, n.disks.data, &n.running)
 		}
 	})

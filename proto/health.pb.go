@@ -51,6 +51,7 @@ type ReportReply struct {
 	PlainAdminFrom    string                 `protobuf:"bytes,34,opt,name=plain_admin_from,json=plainAdminFrom,proto3" json:"plain_admin_from,omitempty"`                                                                                   // a host that recently used the admin API without TLS
 	Stalls            []*StallReport         `protobuf:"bytes,70,rep,name=stalls,proto3" json:"stalls,omitempty"`
 	Blocked           bool                   `protobuf:"varint,71,opt,name=blocked,proto3" json:"blocked,omitempty"`                                                                                                                     // a stalled disk blocks the report: it has no replicas and no disks
+	FewDescriptors    bool                   `protobuf:"varint,75,opt,name=few_descriptors,json=fewDescriptors,proto3" json:"few_descriptors,omitempty"`                                                                                 // it can open hardly any more files; only to nodes that know cluster version 4
 	Journals          []*JournalReplicas     `protobuf:"bytes,72,rep,name=journals,proto3" json:"journals,omitempty"`                                                                                                                    // that have unflushed writes of the volumes that this process owns
 	OpenJournals      []*JournalReplicas     `protobuf:"bytes,73,rep,name=open_journals,json=openJournals,proto3" json:"open_journals,omitempty"`                                                                                        // that those volumes may write to next
 	Volumes           *VolumesReport         `protobuf:"bytes,74,opt,name=volumes,proto3" json:"volumes,omitempty"`                                                                                                                      // absent in release 0.2.0, and until the services start
@@ -257,6 +258,13 @@ func (x *ReportReply) GetStalls() []*StallReport {
 func (x *ReportReply) GetBlocked() bool {
 	if x != nil {
 		return x.Blocked
+	}
+	return false
+}
+
+func (x *ReportReply) GetFewDescriptors() bool {
+	if x != nil {
+		return x.FewDescriptors
 	}
 	return false
 }
@@ -1645,7 +1653,7 @@ var File_health_proto protoreflect.FileDescriptor
 const file_health_proto_rawDesc = "" +
 	"\n" +
 	"\fhealth.proto\x12\x05cairn\x1a\n" +
-	"call.proto\x1a\tjob.proto\x1a\vscrub.proto\"\xeb\v\n" +
+	"call.proto\x1a\tjob.proto\x1a\vscrub.proto\"\x94\f\n" +
 	"\vReportReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x14\n" +
 	"\x05build\x18\x02 \x01(\tR\x05build\x12\x19\n" +
@@ -1675,7 +1683,8 @@ const file_health_proto_rawDesc = "" +
 	"\x12certificate_expiry\x18! \x03(\v2).cairn.ReportReply.CertificateExpiryEntryR\x11certificateExpiry\x12(\n" +
 	"\x10plain_admin_from\x18\" \x01(\tR\x0eplainAdminFrom\x12*\n" +
 	"\x06stalls\x18F \x03(\v2\x12.cairn.StallReportR\x06stalls\x12\x18\n" +
-	"\ablocked\x18G \x01(\bR\ablocked\x122\n" +
+	"\ablocked\x18G \x01(\bR\ablocked\x12'\n" +
+	"\x0ffew_descriptors\x18K \x01(\bR\x0efewDescriptors\x122\n" +
 	"\bjournals\x18H \x03(\v2\x16.cairn.JournalReplicasR\bjournals\x12;\n" +
 	"\ropen_journals\x18I \x03(\v2\x16.cairn.JournalReplicasR\fopenJournals\x12.\n" +
 	"\avolumes\x18J \x01(\v2\x14.cairn.VolumesReportR\avolumes\x12U\n" +

@@ -178,6 +178,7 @@ func TestVoterCountsOnlyIfItCanWrite(t *testing.T) {
 		"quarantined": func(r *pb.ReportReply) { r.MetaScrubs = []*pb.MetaScrubReport{{Group: 1, Quarantine: "differs"}} },
 		"behind":      func(r *pb.ReportReply) { r.Replicas[1].Applied = 0 },
 		"stalled":     func(r *pb.ReportReply) { r.Replicas[1].Stalled = true },
+		"few files":   func(r *pb.ReportReply) { r.FewDescriptors = true },
 		"wiped":       func(r *pb.ReportReply) { r.Replicas[1].Unlisted = true },
 		"cut off":     func(r *pb.ReportReply) { r.Replicas[1].Leaderless = true },
 		"not open":    func(r *pb.ReportReply) { r.Replicas = r.Replicas[:1] },
@@ -215,6 +216,20 @@ func TestStalledVoterPreventsReadsWithoutAMajority(t *testing.T) {
 	require.False(t, without(t, f, 3, 4).Readable())
 	require.True(t, without(t, f, 3, 4, 6).Readable())
 	require.Contains(t, Compute(f).Summary, "1 node, not of a zone")
+}
+
+func TestVoterWithFewDescriptorsVotesButIsNoPartOfAPromise(t *testing.T) {
+	f := sixNodes(t)
+	f.Reports[6].FewDescriptors = true
+	require.False(t, without(t, f, 3, 4).Readable())
+	require.True(t, without(t, f, 3, 4, 6).Readable())
+
+	f = wellCluster(t, "a1", "b1", "c1")
+	f.Reports[2].FewDescriptors = true
+	f.Reports[3].FewDescriptors = true
+	s := Compute(f)
+	require.True(t, s.Metadata.Groups[0].Quorum)
+	require.Contains(t, conditionNamed(t, s, "group-reduced").Next, "raise the node's limit")
 }
 
 func TestStalledMajorityIsNoQuorum(t *testing.T) {

@@ -75,7 +75,10 @@ func (s *Server) handle(ctx context.Context, from fabric.Peer, _ *pb.Empty) (*pb
 	return r, nil
 }
 
-var errStalled = errors.New("it waits for a file descriptor, memory or quota; raise the node's limit")
+var (
+	errStalled        = errors.New("it waits for a file descriptor, memory or quota; raise the node's limit")
+	errFewDescriptors = errors.New("it can open hardly any more files; raise the node's limit")
+)
 
 // withheld returns the error that a node of release 0.2.0 gets in place of a report that it would
 // misread, or nil. r is nil if the report is blocked.
@@ -85,11 +88,13 @@ func withheld(r *pb.ReportReply) error {
 		return errBlocked
 	case slices.ContainsFunc(r.Replicas, (*pb.ReplicaReport).GetStalled):
 		return errStalled
+	case r.FewDescriptors:
+		return errFewDescriptors
 	}
 	return nil
 }
 
-// knowsBlocked reports whether a node reads [pb.ReportReply.Blocked] and [pb.ReplicaReport.Stalled].
+// knowsBlocked reports whether a node reads the fields that [withheld] looks at.
 // Release 0.2.0 would take such a report for that of a working node.
 func knowsBlocked(caller *pb.NodeRow) bool {
 	return version.Cluster(caller.GetMaxVersion()) >= version.V4

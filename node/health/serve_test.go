@@ -25,6 +25,8 @@ func TestOlderNodesGetAnErrorForABlockedReport(t *testing.T) {
 func TestOlderNodesGetAnErrorForAStalledReplica(t *testing.T) {
 	r := &pb.ReportReply{Replicas: []*pb.ReplicaReport{{Group: 0}, {Group: 1}}}
 	require.NoError(t, withheld(r))
+	r.FewDescriptors = true
+	require.ErrorIs(t, withheld(r), errFewDescriptors)
 	r.Replicas[1].Stalled = true
 	require.ErrorIs(t, withheld(r), errStalled)
 }

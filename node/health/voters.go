@@ -21,7 +21,7 @@ const (
 	// stuck responds to its peers but stores nothing. It prevents reads without a majority, because
 	// the others see enough voters for an election and wait for it.
 	stuck
-	votes      // but lacks metadata, so no promise counts on it
+	votes      // but lacks metadata or descriptors, so no promise counts on it
 	holdsData  // but has no room for more
 	takesWrite // in good order
 )
@@ -82,7 +82,7 @@ func (f *Facts) judge(g *Group) {
 	majority := placement.Majority(len(g.voters))
 	voting := len(g.atLeast(votes))
 	forReads := majority
-	if half := len(g.voters) / 2; ServesReads(half, len(g.voters)) && len(g.atLeast(stuck)) == voting {
+	if half := len(g.voters) / 2; ServesReads(half, len(g.voters)) && !f.mayBeStuck(g) {
 		forReads = half
 	}
 	g.Quorum = voting >= majority
@@ -105,6 +105,13 @@ func (f *Facts) judge(g *Group) {
 			}
 		}
 	}
+}
+
+// mayBeStuck reports whether a voter is stuck, or will be when it next needs a descriptor.
+func (f *Facts) mayBeStuck(g *Group) bool {
+	return slices.ContainsFunc(g.Replicas, func(r Replica) bool {
+		return r.fitness == stuck || r.fitness > stuck && f.ReportOf(r.node).GetFewDescriptors()
+	})
 }
 
 func (f *Facts) twoZones() bool {
@@ -204,6 +211,8 @@ func (f *Facts) fitnessOf(node uint32, rep, leader *pb.ReplicaReport) (fitness, 
 	switch {
 	case slices.ContainsFunc(report.MetaScrubs, quarantined):
 		return votes, "its metadata is damaged and is being replaced"
+	case report.FewDescriptors:
+		return votes, errFewDescriptors.Error()
 	case rep.Applied+maxLag < leader.GetApplied():
 		return votes, fmt.Sprintf("it is more than %d entries behind", maxLag)
 	case rep.Leaderless && leader != nil:
