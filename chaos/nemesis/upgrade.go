@@ -23,8 +23,8 @@ func (f *Fault) upgrade(ctx context.Context) error {
 	defer stop()
 	return together(func() error {
 		slowest, err := workload.Balanced(load, f.Cluster)
-		if f.Say("the slowest S3 call took %v", slowest.Round(time.Millisecond)); err == nil && slowest > f.MaxStall {
-			err = fmt.Errorf("an S3 call took %v, which is over the limit of %v", slowest, f.MaxStall)
+		if f.Say("the slowest S3 call took %v", slowest); err == nil && slowest.Took > f.MaxStall {
+			err = fmt.Errorf("an S3 call was over the limit of %v: it took %v", f.MaxStall, slowest)
 		}
 		return err
 	}, func() error {
