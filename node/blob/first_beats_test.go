@@ -6,13 +6,16 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/node/root"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
 
-// A new leader of the root group has heard no node yet. A put waits for their heartbeats.
+// A new leader of the root group has heard no node yet. On a node that has just started, a put waits
+// for their heartbeats.
 func TestPutWaitsForTheFirstHeartbeats(t *testing.T) {
 	b := newBench(t, 2)
+	*b.live = root.Live{}
 	b.live.Set(&pb.HeartbeatReply{BeganMs: time.Now().UnixMilli()}, time.Now())
 	heard := time.AfterFunc(300*time.Millisecond, func() {
 		beats := &pb.HeartbeatReply{}
@@ -23,5 +26,33 @@ func TestPutWaitsForTheFirstHeartbeats(t *testing.T) {
 	})
 	defer heard.Stop()
 	_, err := b.Put(t.Context(), owner, store.ClassStandard, b.payload(1<<20))
+	require.NoError(t, err)
+}
+
+// Nodes that the last leader knew to be up take shards before the new one has heard them.
+func TestPutGoesOnUnderANewLeader(t *testing.T) {
+	b := newBench(t, 2)
+	b.live.Set(&pb.HeartbeatReply{BeganMs: time.Now().UnixMilli()}, time.Now())
+	placed, err := b.Put(t.Context(), owner, store.ClassStandard, b.payload(1<<20))
+	require.NoError(t, err)
+	require.Zero(t, placed.Missing)
+}
+
+func TestPutAvoidsNodesThatTheNewLeaderHasMissed(t *testing.T) {
+	b := newBench(t, 2)
+	b.live.Set(&pb.HeartbeatReply{BeganMs: time.Now().Add(-firstBeats - time.Second).UnixMilli()}, time.Now())
+	_, err := b.Put(t.Context(), owner, store.ClassStandard, b.payload(1<<20))
+	require.Equal(t, store.KindUnavailable, store.KindOf(err))
+}
+
+// The last leader has stopped, and the node that it knew to be down is back but not heard yet.
+func TestPutWaitsForTheFirstHeartbeatsAfterAFailedTry(t *testing.T) {
+	b := newBench(t, 1)
+	b.setLive(2)
+	b.live.Set(&pb.HeartbeatReply{BeganMs: time.Now().UnixMilli()}, time.Now())
+	b.fake.down[3] = true
+	heard := time.AfterFunc(300*time.Millisecond, func() { b.setLive(3) })
+	defer heard.Stop()
+	_, err := b.Put(t.Context(), owner, store.ClassStandard, b.payload(1<<10))
 	require.NoError(t, err)
 }

@@ -42,7 +42,7 @@ func (c *Client) put(ctx context.Context, owner store.Owner, class store.Class, 
 		}
 		choices := t.choicesFor(policy, reserve, refused)
 		pg, usable := choices.pick(tried)
-		if pg == nil && len(tried) == 0 && t.unheard && time.Since(began) < firstBeats && retry.Sleep(ctx, tableLife/2) == nil {
+		if pg == nil && t.unheard && time.Since(began) < firstBeats && retry.Sleep(ctx, tableLife/2) == nil {
 			continue
 		}
 		if pg == nil || len(tried) == maxTries {

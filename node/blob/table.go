@@ -138,10 +138,7 @@ func (c *Client) writable(d placement.Disk, now time.Time, worst data.Health) bo
 	if !d.Admin.Counted() || c.peers.avoided(d.Node, now) || c.peers.hangs(d.ID, now) {
 		return false
 	}
-	if state, _ := c.live.Node(d.Node); state != root.Up {
-		return false
-	}
-	beat := c.live.Disk(d.ID)
+	beat := c.live.Reachable(d.Node, d.ID)
 	return beat != nil && !beat.Starved && !beat.Hung && data.Health(beat.Health) <= worst
 }
 

@@ -159,6 +159,17 @@ func TestPlaceWaitsForReports(t *testing.T) {
 	require.Equal(t, [3]map[uint32]bool{keys(1), keys(21), {}}, place(t, client))
 }
 
+func TestPlaceKeepsThreeHoldersUnderANewLeader(t *testing.T) {
+	c := newCell()
+	c.add("a", 1, 11)
+	c.add("b", 2, 21)
+	c.add("c", 3, 31)
+	c.publish(t)
+	c.live.Set(&pb.HeartbeatReply{BeganMs: time.Now().UnixMilli()}, time.Now())
+	client := NewClient(fabrics(t, 1, false)[0], c.view, c.live)
+	require.ElementsMatch(t, []uint32{11, 21, 31}, must(client.Place(1))[0])
+}
+
 // The less a holder has, the more it gets.
 func TestPlaceSpreadsTheLoad(t *testing.T) {
 	c := newCell()

@@ -117,9 +117,8 @@ func (c *Client) candidates() (all, full []candidate) {
 	home := c.view.Node(self).GetZone()
 	for _, d := range c.view.Disks() {
 		x := candidate{id: placement.DiskID(d.Id), node: placement.NodeID(d.Node), zone: c.view.Node(placement.NodeID(d.Node)).GetZone(), far: 2}
-		state, _ := c.live.Node(x.node)
-		beat := c.live.Disk(x.id)
-		if placement.AdminState(d.Admin) != placement.DiskIn || state != root.Up || beat == nil || beat.Journal == nil || data.Health(beat.Health) == data.Failed {
+		beat := c.live.Reachable(x.node, x.id)
+		if placement.AdminState(d.Admin) != placement.DiskIn || beat == nil || beat.Journal == nil || data.Health(beat.Health) == data.Failed {
 			continue
 		}
 		if beat.Journal.Full {

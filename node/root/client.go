@@ -205,8 +205,12 @@ func (c *Client) beat(ctx context.Context, next func() *pb.HeartbeatRequest) {
 		if req := next(); req != nil {
 			wait = BeatInterval
 			req.Unreachable = c.prober.accused()
-			c.beatOnce(ctx, req)
+			if reply := c.beatOnce(ctx, req); reply != nil {
+				epoch, _ := c.view.Epoch()
+				c.lag.beat(epoch, reply.Epoch)
+			}
 			c.prober.probe(ctx, c.view, c.live)
+			c.catchFirstBeats(ctx, req, began.Add(BeatInterval))
 		}
 		retry.Sleep(ctx, wait-time.Since(began))
 	}
@@ -216,15 +220,14 @@ func (c *Client) beat(ctx context.Context, next func() *pb.HeartbeatRequest) {
 // may: a new cluster waits for the first beat of each.
 const firstBeatInterval = 50 * time.Millisecond
 
-func (c *Client) beatOnce(ctx context.Context, req *pb.HeartbeatRequest) {
+func (c *Client) beatOnce(ctx context.Context, req *pb.HeartbeatRequest) *pb.HeartbeatReply {
 	ctx, cancel := context.WithTimeout(ctx, 3*BeatInterval)
 	defer cancel()
 	reply, err := atLeader(ctx, c, rpc.RootHeartbeat, req)
 	if err != nil {
 		c.log.Debug("heartbeat", "err", err)
-		return
+		return nil
 	}
 	c.live.Set(reply, time.Now())
-	epoch, _ := c.view.Epoch()
-	c.lag.beat(epoch, reply.Epoch)
+	return reply
 }

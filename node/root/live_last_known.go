@@ -37,6 +37,16 @@ func (l *Live) LastKnown(id placement.NodeID) NodeRecord {
 	return NodeRecord{State: state, Since: since}
 }
 
+// Reachable returns the last report on a disk if its node was last known to be up, and else nil.
+// New data is placed by it, so that a change of leader neither stops writes nor narrows them.
+func (l *Live) Reachable(node placement.NodeID, disk placement.DiskID) *pb.DiskBeat {
+	record := l.LastKnown(node)
+	if record.State != Up {
+		return nil
+	}
+	return record.Disk(disk)
+}
+
 // recordLocked updates the records from a new picture.
 func (l *Live) recordLocked() {
 	if l.records == nil {
