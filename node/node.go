@@ -78,6 +78,7 @@ type Node struct {
 	fencing        sync.Mutex // held while nodes are fenced
 	expelled       atomic.Bool
 	cancel         context.CancelFunc
+	stopping       <-chan struct{} // closed by cancel
 
 	savedAccess atomic.Uint64 // the value of [root.View.AccessChanges] that is durable
 }
@@ -128,7 +129,7 @@ func Open(cfg *config.Config, opts Options) (*Node, error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	n := &Node{
 		member: newMember(cfg, id, opts), replicas: &replicas{},
-		cancel: cancel, started: time.Now(), quorumLost: make(chan struct{}),
+		cancel: cancel, stopping: ctx.Done(), started: time.Now(), quorumLost: make(chan struct{}),
 		waitingLog: rate.Sometimes{Interval: 10 * time.Second},
 	}
 	n.makeParts()

@@ -88,6 +88,9 @@ func (n *Node) heartbeat() *pb.HeartbeatRequest {
 		return nil
 	}
 	beats := n.disks.data.Beats()
+	if isClosed(n.stopping) { // closed disks look failed, and the root would keep that report
+		return nil
+	}
 	n.disks.holders.Tell(beats)
 	if probes := n.disks.writeProbes.Load(); probes != nil {
 		probes.noteReadOnly(beats)

@@ -29,7 +29,7 @@ func (n *Node) openSpace(ctx context.Context) {
 		for retry.Sleep(ctx, reclaimInterval); ctx.Err() == nil; retry.Sleep(ctx, reclaimInterval) {
 			n.protectMetadata(metaFS)
 			for _, d := range n.disks.data.Disks() {
-				if d.Space().Compactable > 0 {
+				if s, err := d.Space(); err == nil && s.Compactable > 0 {
 					// A failure is logged by the disk's regular maintenance, and shown in its report.
 					compactions.Go(func() { _ = d.Reclaim(ctx) })
 				}
@@ -54,8 +54,11 @@ func (n *Node) spaceReport() *space.Report {
 		r.Queued = n.worker.Reclaimable() // before the disks, or freed bytes could be missing from both
 	}
 	for id, d := range n.disks.data.ByID() {
-		if d.Failed() == nil {
-			r.Disks = append(r.Disks, space.Disk{ID: id, Space: d.Space()})
+		if d.Failed() != nil {
+			continue
+		}
+		if s, err := d.Space(); err == nil {
+			r.Disks = append(r.Disks, space.Disk{ID: id, Space: s})
 		}
 	}
 	return r

@@ -164,7 +164,7 @@ func (m *Meter) survey() {
 	if withReserve {
 		method, fields = rpc.SpaceReportReserve, (*Report).wireWithReserve
 	}
-	reports := askAll(m.life, m.fabric, nodes, method, fields)
+	reports := dropUnmeasured(askAll(m.life, m.fabric, nodes, method, fields))
 	if topo, err := m.view.Topology(); err == nil { // else the figure is not known
 		s.Figure = Compute(Cluster{
 			Topology: topo, Policies: m.view.Policies(), PGs: m.view.PGs(), Groups: m.view.Groups(),

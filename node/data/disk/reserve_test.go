@@ -16,7 +16,12 @@ func TestDeadShardsLeaveTheReserve(t *testing.T) {
 	b.opts.Capacity, b.opts.SegmentBytes = 16<<20, 4<<20
 	b.open()
 	defer b.close()
-	for seq := uint32(1); b.d.Space().Room > 0; seq++ {
+	room := func() uint64 {
+		s, err := b.d.Space()
+		require.NoError(t, err)
+		return s.Room
+	}
+	for seq := uint32(1); room() > 0; seq++ {
 		id := ShardID{blob(1, seq), 0}
 		require.NoError(t, b.write(id, content(id, 100_000, 0)))
 	}

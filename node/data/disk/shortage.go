@@ -70,20 +70,20 @@ func (r room) space() Space {
 	}
 }
 
-// Space measures the disk. One that cannot be measured has no room.
-func (d *Disk) Space() Space {
-	if d.begin() != nil {
-		return Space{}
+// Space measures the disk. An error, as that of a closed disk, does not mean that it is full.
+func (d *Disk) Space() (Space, error) {
+	if err := d.begin(); err != nil {
+		return Space{}, err
 	}
 	defer d.end()
 	r := d.measure()
 	if r.err != nil {
-		return Space{}
+		return Space{}, r.err
 	}
 	s := r.space()
 	s.Filesystem = d.Filesystem()
 	if !s.Short || d.shortage.stuck.Load() || d.Failed() != nil {
-		return s
+		return s, nil
 	}
 	for _, seg := range d.closed() {
 		if worth, fits := d.worthCompactingIn(r, seg); worth && fits {
@@ -92,7 +92,7 @@ func (d *Disk) Space() Space {
 			d.segs.mu.Unlock()
 		}
 	}
-	return s
+	return s, nil
 }
 
 // Reclaim compacts segments now, unless that is happening already.
