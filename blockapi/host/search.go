@@ -2,6 +2,7 @@ package host
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/cairn-storage/cairn/blockapi/machine"
@@ -16,19 +17,28 @@ const (
 	// firstOpening is how long the opening of a volume may take before others may
 	// try. Each opening that fails so gives the next one twice the time.
 	firstOpening = time.Minute
+	// firstPause is the shortest delay between attempts.
+	firstPause = 10 * time.Millisecond
 )
+
+// reasonBusy marks an owner that is opening or closing the volume.
+const reasonBusy = "busy"
 
 // search looks for the owner until there is one, the volume cannot have one, or
 // nobody waits any more. An opening that has begun is brought to its end whoever
 // waits.
 func (p *place) search(t *task) {
+	began := time.Now()
 	for pause := newBackoff(); ; {
 		s, err := p.look(t)
 		p.noteClaim(t, s, err)
 		if err != nil && passes(err) && p.host.life.Err() == nil {
 			if !p.deserted(t) {
-				if store.ReasonOf(err) == store.ReasonRefused { // this lasts only for deadTime
+				switch store.ReasonOf(err) {
+				case store.ReasonRefused: // this lasts only for deadTime
 					pause.LimitNext(deadTime / 4)
+				case reasonBusy: // a longer pause would outlast the other process's work by much
+					pause.LimitNext(max(time.Since(began)/8, firstPause))
 				}
 				pause.Wait(p.host.life)
 				continue
@@ -71,7 +81,7 @@ func (p *place) look(t *task) (*site, error) {
 	switch {
 	case err == nil && st.Busy:
 		p.silence.end()
-		return nil, store.Errorf(store.KindUnavailable, "find owner", "%s is opening or closing it", v.Owner)
+		return nil, &store.Error{Op: "find owner", Kind: store.KindUnavailable, Reason: reasonBusy, Err: fmt.Errorf("%s is opening or closing it", v.Owner)}
 	case v.Epoch <= p.retired.Load(): // whether its owner responds or not
 		return p.takeOver(ctx, t, v, false)
 	case err == nil && st.Epoch == v.Epoch:
@@ -150,4 +160,4 @@ func (p *place) limiter(s *machine.Spec) *qos.Limiter {
 
 // newBackoff grows from a few milliseconds to a second. Its jitter keeps processes
 // that lost the same owner from going on in step.
-func newBackoff() retry.Backoff { return retry.Jittered(10*time.Millisecond, time.Second, 0.5) }
+func newBackoff() retry.Backoff { return retry.Jittered(firstPause, time.Second, 0.5) }
