@@ -61,7 +61,7 @@ func (s *Server) handle(ctx context.Context, from fabric.Peer, _ *pb.Empty) (*pb
 	defer s.running.Done()
 	stalls := s.source.Stalls()
 	r := s.unlessBlocked(len(stalls) > 0, func() *pb.ReportReply { return s.source.report(ctx, stalls) })
-	if from.Node != s.source.Node && !knowsBlocked(s.source.View.Node(from.Node)) {
+	if from.Node != s.source.Node && !readsStallFields(s.source.View.Node(from.Node)) {
 		if err := withheld(r); err != nil {
 			return nil, store.Errorf(store.KindUnavailable, "report", "%w", err)
 		}
@@ -94,9 +94,9 @@ func withheld(r *pb.ReportReply) error {
 	return nil
 }
 
-// knowsBlocked reports whether a node reads the fields that [withheld] looks at.
+// readsStallFields reports whether a node reads the fields that [withheld] looks at.
 // Release 0.2.0 would take such a report for that of a working node.
-func knowsBlocked(caller *pb.NodeRow) bool {
+func readsStallFields(caller *pb.NodeRow) bool {
 	return version.Cluster(caller.GetMaxVersion()) >= version.V4
 }
 

@@ -12,8 +12,8 @@ import (
 )
 
 func TestOlderNodesGetAnErrorForABlockedReport(t *testing.T) {
-	require.False(t, knowsBlocked(&pb.NodeRow{MaxVersion: uint32(version.V3)}))
-	require.True(t, knowsBlocked(&pb.NodeRow{MaxVersion: uint32(version.V4)}))
+	require.False(t, readsStallFields(&pb.NodeRow{MaxVersion: uint32(version.V3)}))
+	require.True(t, readsStallFields(&pb.NodeRow{MaxVersion: uint32(version.V4)}))
 
 	stalls := func() []*pb.StallReport { return []*pb.StallReport{{ForMs: 10_000}} }
 	s := &Server{source: Source{Node: 1, View: root.NewView(), Stalls: stalls}}
