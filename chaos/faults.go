@@ -154,16 +154,16 @@ func (r *run) inject(ctx context.Context, n nemesis.Nemesis, f *nemesis.Fault, r
 	return small.Check(ctx)
 }
 
-// checkPrompt finds an operation that began after a time and took too long.
+// checkPrompt finds a call that took too long, among the operations that began after a time.
 func (r *run) checkPrompt(ops []history.Op, since time.Duration) error {
 	var slowest history.Op
 	for _, op := range ops {
-		if op.Call >= since && op.Return-op.Call > slowest.Return-slowest.Call {
+		if op.Call >= since && op.Waited() > slowest.Waited() {
 			slowest = op
 		}
 	}
-	took := (slowest.Return - slowest.Call).Round(time.Millisecond)
-	if r.say("the slowest operation, of %s at %.1f s, took %v", slowest.Workload, slowest.Call.Seconds(), took); took > r.MaxStall {
+	took := slowest.Waited().Round(time.Millisecond)
+	if r.say("the slowest call, of %s at %.1f s, took %v", slowest.Workload, slowest.Call.Seconds(), took); took > r.MaxStall {
 		return fmt.Errorf("a client of %s stalled for %v, which is over the limit of %v: %v", slowest.Workload, took, r.MaxStall, slowest)
 	}
 	return nil

@@ -6,6 +6,7 @@
 package history
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -54,7 +55,20 @@ type Op struct {
 	Error    string        `json:"error,omitempty"`
 	Call     time.Duration `json:"call_ns"`
 	Return   time.Duration `json:"return_ns"`
+	// LongestStep is set for an operation of several calls; see [Op.Step].
+	LongestStep time.Duration `json:"longest_step_ns,omitempty"`
 }
+
+// Step makes and times one of the calls of an operation that has several.
+func (o *Op) Step(call func() error) error {
+	began := time.Now()
+	err := call()
+	o.LongestStep = max(o.LongestStep, time.Since(began))
+	return err
+}
+
+// Waited returns the longest time for which the client waited for one call.
+func (o Op) Waited() time.Duration { return cmp.Or(o.LongestStep, o.Return-o.Call) }
 
 // Acknowledged tells whether it is known to have stored bytes. Deletions do not count:
 // they go on in a cluster that takes no writes.

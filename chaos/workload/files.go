@@ -51,14 +51,14 @@ func (d files) call(dir string, op *history.Op) (err error) {
 		}
 		return unlessAbsent(err)
 	case op.Value == history.Absent:
-		err = unlessAbsent(os.NewSyscallError("unlink", syscall.Unlink(name)))
+		err = unlessAbsent(op.Step(func() error { return os.NewSyscallError("unlink", syscall.Unlink(name)) }))
 	default:
 		err = d.publish(dir, name, op)
 	}
 	if err != nil || op.Refused {
 		return err
 	}
-	return durable.Sync(dir)
+	return op.Step(func() error { return durable.Sync(dir) })
 }
 
 // draftDir returns where a client writes a new file. The [Reshaper] puts these directories into other ranges than the
@@ -73,18 +73,20 @@ func draftDir(client, key int) string {
 
 func (d files) publish(dir, name string, op *history.Op) error {
 	dir = filepath.Join(dir, draftDir(op.Client, op.Key))
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := op.Step(func() error { return os.MkdirAll(dir, 0o700) }); err != nil {
 		return err
 	}
 	draft := filepath.Join(dir, fmt.Sprintf("%d.%d", op.Key, op.Value))
-	if err := errors.Join(os.WriteFile(draft, content(d, op.Value), 0o600), durable.Sync(draft)); err != nil {
+	written := op.Step(func() error { return os.WriteFile(draft, content(d, op.Value), 0o600) })
+	synced := op.Step(func() error { return durable.Sync(draft) })
+	if err := errors.Join(written, synced); err != nil {
 		return err
 	}
 	if op.Kind == history.Write {
-		return os.Rename(draft, name)
+		return op.Step(func() error { return os.Rename(draft, name) })
 	}
-	defer os.Remove(draft)
-	err := os.Link(draft, name)
+	defer op.Step(func() error { return os.Remove(draft) })
+	err := op.Step(func() error { return os.Link(draft, name) })
 	if op.Refused = errors.Is(err, fs.ErrExist); op.Refused {
 		return nil
 	}

@@ -267,7 +267,7 @@ func (w *writer) makeRoom(rng *rand.Rand) error {
 			d.removing = true
 		}
 		if !d.removed {
-			if err := w.call(func(mount string) error { return os.RemoveAll(filepath.Join(mount, d.path)) }); err != nil {
+			if err := w.remove(d); err != nil {
 				return err
 			}
 			d.removed = true
@@ -278,6 +278,25 @@ func (w *writer) makeRoom(rng *rand.Rand) error {
 		w.dirs = slices.Delete(w.dirs, i, i+1)
 	}
 	return nil
+}
+
+// remove deletes a directory, with one timed call for each of its files.
+func (w *writer) remove(d *directory) error {
+	var entries []os.DirEntry
+	err := w.call(func(mount string) (err error) {
+		entries, err = os.ReadDir(filepath.Join(mount, d.path))
+		return unlessAbsent(err)
+	})
+	if err != nil {
+		return err
+	}
+	for _, e := range entries {
+		err := w.call(func(mount string) error { return unlessAbsent(os.Remove(filepath.Join(mount, d.path, e.Name()))) })
+		if err != nil {
+			return err
+		}
+	}
+	return w.call(func(mount string) error { return os.RemoveAll(filepath.Join(mount, d.path)) })
 }
 
 func (w *writer) compare(d *directory) (bytes int64, err error) {
