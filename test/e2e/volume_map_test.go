@@ -17,6 +17,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/cairn-storage/cairn/chaos/testproc"
 	"github.com/cairn-storage/cairn/client"
@@ -144,11 +145,17 @@ func (h *mapHost) mount(device string, options ...string) (dir string) {
 }
 
 // fioThrough runs fio with verification on a filesystem, over and over while the faults happen,
-// and returns the longest time that one of its requests took.
-func fioThrough(t *testing.T, dir string, faults func()) (longest time.Duration) {
+// and returns the longest time that a read, a write or a sync took.
+func fioThrough(t *testing.T, dir string, faults func()) time.Duration {
 	t.Helper()
-	over, done := make(chan struct{}), make(chan error, 1)
-	go func() {
+	over := make(chan struct{})
+	var longest, synced time.Duration
+	var g errgroup.Group
+	g.Go(func() (err error) {
+		synced, err = longestSync(dir, over)
+		return err
+	})
+	g.Go(func() error {
 		for seed, last := 1, false; !last; seed++ {
 			select {
 			case <-over:
@@ -162,24 +169,50 @@ func fioThrough(t *testing.T, dir string, faults func()) (longest time.Duration)
 				Latency struct{ Max time.Duration } `json:"lat_ns"`
 			}
 			var report struct {
-				Jobs []struct{ Read, Write, Sync latencies }
+				Jobs []struct{ Read, Write latencies }
 			}
 			if err == nil {
 				err = json.Unmarshal(out[max(bytes.IndexByte(out, '{'), 0):], &report)
 			}
 			if err != nil {
-				done <- fmt.Errorf("fio: %w\n%s", err, out)
-				return
+				return fmt.Errorf("fio: %w\n%s", err, out)
 			}
 			j := report.Jobs[0]
-			longest = max(longest, j.Read.Latency.Max, j.Write.Latency.Max, j.Sync.Latency.Max)
+			longest = max(longest, j.Read.Latency.Max, j.Write.Latency.Max)
 		}
-		done <- nil
-	}()
+		return nil
+	})
 	faults()
 	close(over)
-	require.NoError(t, <-done)
-	return longest
+	require.NoError(t, g.Wait())
+	return max(longest, synced)
+}
+
+// longestSync writes and syncs a block again and again until over is closed, and returns the longest
+// time that this took. fio cannot measure it: with libaio, version 3.33 times a sync from the start
+// of an earlier request, or from the host's boot.
+func longestSync(dir string, over <-chan struct{}) (longest time.Duration, err error) {
+	f, err := os.Create(filepath.Join(dir, "synced"))
+	if err != nil {
+		return 0, err
+	}
+	defer f.Close()
+	block := make([]byte, 4096)
+	for {
+		start := time.Now()
+		if _, err := f.WriteAt(block, 0); err != nil {
+			return 0, err
+		}
+		if err := f.Sync(); err != nil {
+			return 0, err
+		}
+		longest = max(longest, time.Since(start))
+		select {
+		case <-over:
+			return longest, nil
+		case <-time.After(20 * time.Millisecond):
+		}
+	}
 }
 
 // inTurn takes every node down and starts it again, always the one that the volume is mapped
