@@ -143,8 +143,8 @@ func (r *run) inject(ctx context.Context, n nemesis.Nemesis, f *nemesis.Fault, r
 	if err == nil && n.Seamless && t.Failed > smallBefore.Failed {
 		err = fmt.Errorf("a client of %s saw an error: %w", workload.SmallFilesName, t.LastError)
 	}
-	if slowest := small.TakeSlowest(); err == nil && n.Prompt && slowest > r.MaxStall {
-		err = fmt.Errorf("a client of %s stalled for %v, which is over the limit of %v", workload.SmallFilesName, slowest.Round(time.Millisecond), r.MaxStall)
+	if err == nil && n.Prompt {
+		err = r.checkSmallPrompt(small.TakeSlowest())
 	}
 	if err != nil {
 		return err
@@ -165,6 +165,17 @@ func (r *run) checkPrompt(ops []history.Op, since time.Duration) error {
 	took := slowest.Waited().Round(time.Millisecond)
 	if r.say("the slowest call, of %s at %.1f s, took %v", slowest.Workload, slowest.Call.Seconds(), took); took > r.MaxStall {
 		return fmt.Errorf("a client of %s stalled for %v, which is over the limit of %v: %v", slowest.Workload, took, r.MaxStall, slowest)
+	}
+	return nil
+}
+
+// checkSmallPrompt fails if the slowest call on small files took too long.
+func (r *run) checkSmallPrompt(slowest workload.SmallCall) error {
+	took := slowest.Took.Round(time.Millisecond)
+	at := r.log.Now() - time.Since(slowest.Began)
+	r.say("the slowest call of %s, at %.1f s on %s, took %v", workload.SmallFilesName, at.Seconds(), slowest.Mount, took)
+	if slowest.Took > r.MaxStall {
+		return fmt.Errorf("a client of %s stalled for %v at %.1f s, which is over the limit of %v", workload.SmallFilesName, took, at.Seconds(), r.MaxStall)
 	}
 	return nil
 }

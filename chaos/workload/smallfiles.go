@@ -43,8 +43,8 @@ type SmallFiles struct {
 	totals  Totals
 	lastAck time.Time
 	stall   time.Duration
-	slowest time.Duration // of the calls
-	lost    error         // the first difference that was found
+	slowest SmallCall
+	lost    error // the first difference that was found
 }
 
 // Totals count the calls of [SmallFiles]. Open, write and close of a file count as one.
@@ -53,6 +53,13 @@ type Totals struct {
 	// Written counts the bursts in which a new file was written.
 	Written   int64
 	LastError error
+}
+
+// SmallCall says where and when a call of [SmallFiles] ran.
+type SmallCall struct {
+	Mount string
+	Began time.Time
+	Took  time.Duration
 }
 
 // writer works on one mount, and checks through the next one.
@@ -115,13 +122,13 @@ func (s *SmallFiles) TakeStall() time.Duration {
 	return longest
 }
 
-// TakeSlowest returns the duration of the slowest call since it was last called. Unlike
+// TakeSlowest returns the slowest call since it was last called. Unlike
 // [SmallFiles.TakeStall], it excludes the writers' own rests.
-func (s *SmallFiles) TakeSlowest() time.Duration {
+func (s *SmallFiles) TakeSlowest() SmallCall {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	slowest := s.slowest
-	s.slowest = 0
+	s.slowest = SmallCall{}
 	return slowest
 }
 
@@ -176,6 +183,14 @@ func (s *SmallFiles) count(err error) error {
 		s.totals.LastError = err
 	}
 	return err
+}
+
+func (s *SmallFiles) noteCall(c SmallCall) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if c.Took > s.slowest.Took {
+		s.slowest = c
+	}
 }
 
 func (s *SmallFiles) noteWritten() {
@@ -236,9 +251,7 @@ func (w *writer) burst(rng *rand.Rand) (interruptible string) {
 func (w *writer) call(f func(mount string) error) error {
 	began := time.Now()
 	err := w.all.count(w.own.use(w.thread, f))
-	w.all.mu.Lock()
-	defer w.all.mu.Unlock()
-	w.all.slowest = max(w.all.slowest, time.Since(began))
+	w.all.noteCall(SmallCall{Mount: w.own.Dir, Began: began, Took: time.Since(began)})
 	return err
 }
 
