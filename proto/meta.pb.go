@@ -2018,6 +2018,95 @@ func (x *MetaAskRequest) GetTerm() uint64 {
 	return 0
 }
 
+// MetaTask names a piece of a coordinator's work, such as an attempt to commit a command across ranges.
+type MetaTask struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Task          uint64                 `protobuf:"fixed64,1,opt,name=task,proto3" json:"task,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MetaTask) Reset() {
+	*x = MetaTask{}
+	mi := &file_meta_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MetaTask) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MetaTask) ProtoMessage() {}
+
+func (x *MetaTask) ProtoReflect() protoreflect.Message {
+	mi := &file_meta_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MetaTask.ProtoReflect.Descriptor instead.
+func (*MetaTask) Descriptor() ([]byte, []int) {
+	return file_meta_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *MetaTask) GetTask() uint64 {
+	if x != nil {
+		return x.Task
+	}
+	return 0
+}
+
+type MetaTaskStateReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ended         bool                   `protobuf:"varint,1,opt,name=ended,proto3" json:"ended,omitempty"` // also if an earlier process of the node began it
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MetaTaskStateReply) Reset() {
+	*x = MetaTaskStateReply{}
+	mi := &file_meta_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MetaTaskStateReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MetaTaskStateReply) ProtoMessage() {}
+
+func (x *MetaTaskStateReply) ProtoReflect() protoreflect.Message {
+	mi := &file_meta_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MetaTaskStateReply.ProtoReflect.Descriptor instead.
+func (*MetaTaskStateReply) Descriptor() ([]byte, []int) {
+	return file_meta_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *MetaTaskStateReply) GetEnded() bool {
+	if x != nil {
+		return x.Ended
+	}
+	return false
+}
+
 // MetaSurvey asks a node about the groups that it leads.
 type MetaSurvey struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2031,7 +2120,7 @@ type MetaSurvey struct {
 
 func (x *MetaSurvey) Reset() {
 	*x = MetaSurvey{}
-	mi := &file_meta_proto_msgTypes[28]
+	mi := &file_meta_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2043,7 +2132,7 @@ func (x *MetaSurvey) String() string {
 func (*MetaSurvey) ProtoMessage() {}
 
 func (x *MetaSurvey) ProtoReflect() protoreflect.Message {
-	mi := &file_meta_proto_msgTypes[28]
+	mi := &file_meta_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2056,7 +2145,7 @@ func (x *MetaSurvey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetaSurvey.ProtoReflect.Descriptor instead.
 func (*MetaSurvey) Descriptor() ([]byte, []int) {
-	return file_meta_proto_rawDescGZIP(), []int{28}
+	return file_meta_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *MetaSurvey) GetListing() bool {
@@ -2097,7 +2186,7 @@ type MetaSurveyReply struct {
 
 func (x *MetaSurveyReply) Reset() {
 	*x = MetaSurveyReply{}
-	mi := &file_meta_proto_msgTypes[29]
+	mi := &file_meta_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2109,7 +2198,7 @@ func (x *MetaSurveyReply) String() string {
 func (*MetaSurveyReply) ProtoMessage() {}
 
 func (x *MetaSurveyReply) ProtoReflect() protoreflect.Message {
-	mi := &file_meta_proto_msgTypes[29]
+	mi := &file_meta_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2122,7 +2211,7 @@ func (x *MetaSurveyReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetaSurveyReply.ProtoReflect.Descriptor instead.
 func (*MetaSurveyReply) Descriptor() ([]byte, []int) {
-	return file_meta_proto_rawDescGZIP(), []int{29}
+	return file_meta_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *MetaSurveyReply) GetShort() bool {
@@ -2152,7 +2241,7 @@ type GroupLoad struct {
 
 func (x *GroupLoad) Reset() {
 	*x = GroupLoad{}
-	mi := &file_meta_proto_msgTypes[30]
+	mi := &file_meta_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2164,7 +2253,7 @@ func (x *GroupLoad) String() string {
 func (*GroupLoad) ProtoMessage() {}
 
 func (x *GroupLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_meta_proto_msgTypes[30]
+	mi := &file_meta_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2177,7 +2266,7 @@ func (x *GroupLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupLoad.ProtoReflect.Descriptor instead.
 func (*GroupLoad) Descriptor() ([]byte, []int) {
-	return file_meta_proto_rawDescGZIP(), []int{30}
+	return file_meta_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *GroupLoad) GetGroup() uint32 {
@@ -2233,7 +2322,7 @@ type RangeLoad struct {
 
 func (x *RangeLoad) Reset() {
 	*x = RangeLoad{}
-	mi := &file_meta_proto_msgTypes[31]
+	mi := &file_meta_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2245,7 +2334,7 @@ func (x *RangeLoad) String() string {
 func (*RangeLoad) ProtoMessage() {}
 
 func (x *RangeLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_meta_proto_msgTypes[31]
+	mi := &file_meta_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2258,7 +2347,7 @@ func (x *RangeLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RangeLoad.ProtoReflect.Descriptor instead.
 func (*RangeLoad) Descriptor() ([]byte, []int) {
-	return file_meta_proto_rawDescGZIP(), []int{31}
+	return file_meta_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *RangeLoad) GetNs() uint64 {
@@ -2342,7 +2431,7 @@ type MetaLayouts struct {
 
 func (x *MetaLayouts) Reset() {
 	*x = MetaLayouts{}
-	mi := &file_meta_proto_msgTypes[32]
+	mi := &file_meta_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2354,7 +2443,7 @@ func (x *MetaLayouts) String() string {
 func (*MetaLayouts) ProtoMessage() {}
 
 func (x *MetaLayouts) ProtoReflect() protoreflect.Message {
-	mi := &file_meta_proto_msgTypes[32]
+	mi := &file_meta_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2367,7 +2456,7 @@ func (x *MetaLayouts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetaLayouts.ProtoReflect.Descriptor instead.
 func (*MetaLayouts) Descriptor() ([]byte, []int) {
-	return file_meta_proto_rawDescGZIP(), []int{32}
+	return file_meta_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *MetaLayouts) GetLayouts() []*MetaLayout {
@@ -2526,7 +2615,11 @@ const file_meta_proto_rawDesc = "" +
 	"\x03key\x18\x05 \x01(\fR\x03key\x12\x14\n" +
 	"\x05query\x18\x06 \x01(\fR\x05query\x12 \n" +
 	"\vincarnation\x18\a \x01(\fR\vincarnation\x12\x12\n" +
-	"\x04term\x18\b \x01(\x04R\x04term\"z\n" +
+	"\x04term\x18\b \x01(\x04R\x04term\"\x1e\n" +
+	"\bMetaTask\x12\x12\n" +
+	"\x04task\x18\x01 \x01(\x06R\x04task\"*\n" +
+	"\x12MetaTaskStateReply\x12\x14\n" +
+	"\x05ended\x18\x01 \x01(\bR\x05ended\"z\n" +
 	"\n" +
 	"MetaSurvey\x12\x18\n" +
 	"\alisting\x18\x01 \x01(\bR\alisting\x12\x0e\n" +
@@ -2556,7 +2649,7 @@ const file_meta_proto_rawDesc = "" +
 	"\aby_load\x18\n" +
 	" \x01(\fR\x06byLoad\":\n" +
 	"\vMetaLayouts\x12+\n" +
-	"\alayouts\x18\x01 \x03(\v2\x11.cairn.MetaLayoutR\alayouts2\xd6\x04\n" +
+	"\alayouts\x18\x01 \x03(\v2\x11.cairn.MetaLayoutR\alayouts2\x9a\x05\n" +
 	"\x04Meta\x12-\n" +
 	"\x02Do\x12\f.cairn.Bytes\x1a\f.cairn.Bytes\"\v\x82\xb5\x18\a\b\x81\x06\x10\x01\x18\x01\x124\n" +
 	"\tDoReserve\x12\f.cairn.Bytes\x1a\f.cairn.Bytes\"\v\x82\xb5\x18\a\b\x88\x06\x10\x01\x18\x01\x12C\n" +
@@ -2567,7 +2660,8 @@ const file_meta_proto_rawDesc = "" +
 	"\fBlobStatuses\x12\x15.cairn.MetaAskRequest\x1a\f.cairn.Bytes\"\t\x82\xb5\x18\x05\b\x89\x06\x10\x01\x126\n" +
 	"\x04Kept\x12\x15.cairn.MetaAskRequest\x1a\f.cairn.Bytes\"\t\x82\xb5\x18\x05\b\x8b\x06\x10\x01\x12>\n" +
 	"\x06Survey\x12\x11.cairn.MetaSurvey\x1a\x16.cairn.MetaSurveyReply\"\t\x82\xb5\x18\x05\b\x85\x06\x10\x01\x12?\n" +
-	"\aLayouts\x12\x15.cairn.MetaAskRequest\x1a\x12.cairn.MetaLayouts\"\t\x82\xb5\x18\x05\b\x86\x06\x10\x01B&Z$github.com/cairn-storage/cairn/protob\x06proto3"
+	"\aLayouts\x12\x15.cairn.MetaAskRequest\x1a\x12.cairn.MetaLayouts\"\t\x82\xb5\x18\x05\b\x86\x06\x10\x01\x12B\n" +
+	"\tTaskState\x12\x0f.cairn.MetaTask\x1a\x19.cairn.MetaTaskStateReply\"\t\x82\xb5\x18\x05\b\x8c\x06\x10\x01B&Z$github.com/cairn-storage/cairn/protob\x06proto3"
 
 var (
 	file_meta_proto_rawDescOnce sync.Once
@@ -2582,7 +2676,7 @@ func file_meta_proto_rawDescGZIP() []byte {
 }
 
 var file_meta_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_meta_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
+var file_meta_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_meta_proto_goTypes = []any{
 	(MetaSpan_State)(0),           // 0: cairn.MetaSpan.State
 	(BlobStatus_State)(0),         // 1: cairn.BlobStatus.State
@@ -2614,13 +2708,15 @@ var file_meta_proto_goTypes = []any{
 	(*MetaDoBatchReply)(nil),      // 27: cairn.MetaDoBatchReply
 	(*MetaDoResult)(nil),          // 28: cairn.MetaDoResult
 	(*MetaAskRequest)(nil),        // 29: cairn.MetaAskRequest
-	(*MetaSurvey)(nil),            // 30: cairn.MetaSurvey
-	(*MetaSurveyReply)(nil),       // 31: cairn.MetaSurveyReply
-	(*GroupLoad)(nil),             // 32: cairn.GroupLoad
-	(*RangeLoad)(nil),             // 33: cairn.RangeLoad
-	(*MetaLayouts)(nil),           // 34: cairn.MetaLayouts
-	(*Row)(nil),                   // 35: cairn.Row
-	(*Bytes)(nil),                 // 36: cairn.Bytes
+	(*MetaTask)(nil),              // 30: cairn.MetaTask
+	(*MetaTaskStateReply)(nil),    // 31: cairn.MetaTaskStateReply
+	(*MetaSurvey)(nil),            // 32: cairn.MetaSurvey
+	(*MetaSurveyReply)(nil),       // 33: cairn.MetaSurveyReply
+	(*GroupLoad)(nil),             // 34: cairn.GroupLoad
+	(*RangeLoad)(nil),             // 35: cairn.RangeLoad
+	(*MetaLayouts)(nil),           // 36: cairn.MetaLayouts
+	(*Row)(nil),                   // 37: cairn.Row
+	(*Bytes)(nil),                 // 38: cairn.Bytes
 }
 var file_meta_proto_depIdxs = []int32{
 	3,  // 0: cairn.MetaCommand.run:type_name -> cairn.MetaRun
@@ -2638,7 +2734,7 @@ var file_meta_proto_depIdxs = []int32{
 	4,  // 12: cairn.MetaRun.placed:type_name -> cairn.PlacedBlob
 	7,  // 13: cairn.MetaLayout.spans:type_name -> cairn.MetaSpan
 	0,  // 14: cairn.MetaSpan.state:type_name -> cairn.MetaSpan.State
-	35, // 15: cairn.MetaIngest.rows:type_name -> cairn.Row
+	37, // 15: cairn.MetaIngest.rows:type_name -> cairn.Row
 	10, // 16: cairn.MetaIngest.replies:type_name -> cairn.MetaReply
 	13, // 17: cairn.MetaCollected.held:type_name -> cairn.HeldBlobs
 	4,  // 18: cairn.MetaRepaired.blobs:type_name -> cairn.PlacedBlob
@@ -2648,31 +2744,33 @@ var file_meta_proto_depIdxs = []int32{
 	23, // 22: cairn.KeyStatuses.statuses:type_name -> cairn.BlobStatus
 	1,  // 23: cairn.BlobStatus.state:type_name -> cairn.BlobStatus.State
 	28, // 24: cairn.MetaDoBatchReply.results:type_name -> cairn.MetaDoResult
-	32, // 25: cairn.MetaSurveyReply.groups:type_name -> cairn.GroupLoad
-	33, // 26: cairn.GroupLoad.ranges:type_name -> cairn.RangeLoad
+	34, // 25: cairn.MetaSurveyReply.groups:type_name -> cairn.GroupLoad
+	35, // 26: cairn.GroupLoad.ranges:type_name -> cairn.RangeLoad
 	6,  // 27: cairn.MetaLayouts.layouts:type_name -> cairn.MetaLayout
-	36, // 28: cairn.Meta.Do:input_type -> cairn.Bytes
-	36, // 29: cairn.Meta.DoReserve:input_type -> cairn.Bytes
+	38, // 28: cairn.Meta.Do:input_type -> cairn.Bytes
+	38, // 29: cairn.Meta.DoReserve:input_type -> cairn.Bytes
 	26, // 30: cairn.Meta.DoBatch:input_type -> cairn.MetaDoBatch
 	29, // 31: cairn.Meta.Ask:input_type -> cairn.MetaAskRequest
 	29, // 32: cairn.Meta.Used:input_type -> cairn.MetaAskRequest
 	29, // 33: cairn.Meta.Expected:input_type -> cairn.MetaAskRequest
 	29, // 34: cairn.Meta.BlobStatuses:input_type -> cairn.MetaAskRequest
 	29, // 35: cairn.Meta.Kept:input_type -> cairn.MetaAskRequest
-	30, // 36: cairn.Meta.Survey:input_type -> cairn.MetaSurvey
+	32, // 36: cairn.Meta.Survey:input_type -> cairn.MetaSurvey
 	29, // 37: cairn.Meta.Layouts:input_type -> cairn.MetaAskRequest
-	36, // 38: cairn.Meta.Do:output_type -> cairn.Bytes
-	36, // 39: cairn.Meta.DoReserve:output_type -> cairn.Bytes
-	27, // 40: cairn.Meta.DoBatch:output_type -> cairn.MetaDoBatchReply
-	36, // 41: cairn.Meta.Ask:output_type -> cairn.Bytes
-	36, // 42: cairn.Meta.Used:output_type -> cairn.Bytes
-	36, // 43: cairn.Meta.Expected:output_type -> cairn.Bytes
-	36, // 44: cairn.Meta.BlobStatuses:output_type -> cairn.Bytes
-	36, // 45: cairn.Meta.Kept:output_type -> cairn.Bytes
-	31, // 46: cairn.Meta.Survey:output_type -> cairn.MetaSurveyReply
-	34, // 47: cairn.Meta.Layouts:output_type -> cairn.MetaLayouts
-	38, // [38:48] is the sub-list for method output_type
-	28, // [28:38] is the sub-list for method input_type
+	30, // 38: cairn.Meta.TaskState:input_type -> cairn.MetaTask
+	38, // 39: cairn.Meta.Do:output_type -> cairn.Bytes
+	38, // 40: cairn.Meta.DoReserve:output_type -> cairn.Bytes
+	27, // 41: cairn.Meta.DoBatch:output_type -> cairn.MetaDoBatchReply
+	38, // 42: cairn.Meta.Ask:output_type -> cairn.Bytes
+	38, // 43: cairn.Meta.Used:output_type -> cairn.Bytes
+	38, // 44: cairn.Meta.Expected:output_type -> cairn.Bytes
+	38, // 45: cairn.Meta.BlobStatuses:output_type -> cairn.Bytes
+	38, // 46: cairn.Meta.Kept:output_type -> cairn.Bytes
+	33, // 47: cairn.Meta.Survey:output_type -> cairn.MetaSurveyReply
+	36, // 48: cairn.Meta.Layouts:output_type -> cairn.MetaLayouts
+	31, // 49: cairn.Meta.TaskState:output_type -> cairn.MetaTaskStateReply
+	39, // [39:50] is the sub-list for method output_type
+	28, // [28:39] is the sub-list for method input_type
 	28, // [28:28] is the sub-list for extension type_name
 	28, // [28:28] is the sub-list for extension extendee
 	0,  // [0:28] is the sub-list for field type_name
@@ -2706,7 +2804,7 @@ func file_meta_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_meta_proto_rawDesc), len(file_meta_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   33,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1,6 +1,9 @@
 package store
 
-import "context"
+import (
+	"context"
+	"math/rand/v2"
+)
 
 // Coordinator is a [Splitter] whose requests may need the rows of several ranges. [Rows] hand it each
 // request on the node that sends it, and it takes the steps that the request needs.
@@ -24,6 +27,30 @@ type Call struct {
 	Send func(ctx context.Context, key, msg []byte) (reply []byte, err error)
 	// Rows take all other steps, and hand them to the Coordinator too.
 	Rows Rows
+	// Tasks let other nodes find out that a request has left its work unfinished.
+	Tasks Tasks
 	// Killpoint is told of the steps at which tests interrupt a protocol.
 	Killpoint interface{ At(point string) }
 }
+
+// Tasks number the work of coordinators, and tell on any node whether a piece of it has ended.
+type Tasks interface {
+	// Begin returns a number that is not 0 and that no other task has.
+	Begin() (task uint64)
+	End(task uint64)
+	// Ended reports whether there is evidence that a task, or its process, has ended. Silence is none.
+	// It is a hint: it returns soon, and nothing may depend on it for safety.
+	Ended(ctx context.Context, task uint64) bool
+}
+
+// UntrackedTasks are the [Tasks] of a store that cannot outlive its coordinators.
+type UntrackedTasks struct{}
+
+// Begin implements [Tasks].
+func (UntrackedTasks) Begin() uint64 { return rand.Uint64() | 1 }
+
+// End implements [Tasks].
+func (UntrackedTasks) End(uint64) {}
+
+// Ended implements [Tasks].
+func (UntrackedTasks) Ended(context.Context, uint64) bool { return false }

@@ -14,6 +14,9 @@ const (
 	mostPause  = 50 * time.Millisecond
 )
 
+// askEvery is how often a request that waits asks whether the task in its way has ended.
+const askEvery = 100 * time.Millisecond
+
 // caller sends the steps of one request.
 type caller struct {
 	ctx  context.Context
@@ -22,6 +25,8 @@ type caller struct {
 
 	awaited id // the attempt that was last in the way
 	since   time.Time
+	askAt   time.Time // its node is not asked before
+	ended   id        // the last attempt or reservation whose task was found to have ended
 	backoff retry.Backoff
 	waiting func() // is called before each wait; may be nil
 
@@ -32,10 +37,15 @@ type caller struct {
 	reserveAt time.Time // no reservation is sent before
 }
 
-// newCaller returns the caller of a request that begins now. Call releaseTurn at its end.
+// newCaller returns the caller of a request that begins now. Close it at the end.
 func (p *Protocol) newCaller(ctx context.Context, call store.Call) *caller {
 	now := time.Now()
-	return &caller{ctx: ctx, p: p, call: call, request: newID(store.TimeOf(now)), reserveAt: now.Add(reserveEvery)}
+	return &caller{ctx: ctx, p: p, call: call, request: id{store.TimeOf(now), call.Tasks.Begin()}, reserveAt: now.Add(reserveEvery)}
+}
+
+func (c *caller) close() {
+	c.releaseTurn()
+	c.call.Tasks.End(c.request.task)
 }
 
 // do sends a command to the range of an address. reply may be nil.
@@ -60,7 +70,7 @@ func (c *caller) ask(address string, op opcode, q, reply wirer) error {
 	return decode(b, reply, store.KindInternal, "reply")
 }
 
-// await gives an intent time to end, or ends it if it has had enough.
+// await gives an intent time to end, or ends it if it is abandoned or has had enough.
 func (c *caller) await(l *locked) error {
 	store.ReportProgress(c.ctx) // on another node, the request would lose its turn
 	if c.waiting != nil {
@@ -68,13 +78,33 @@ func (c *caller) await(l *locked) error {
 	}
 	if c.awaited != l.id || c.since.IsZero() {
 		c.awaited, c.since, c.backoff = l.id, time.Now(), retry.Jittered(firstPause, mostPause, 0.5)
+		c.askAt = c.since.Add(askEvery)
 	}
 	overdue := time.Since(c.since) >= c.p.Patience
+	abandoned := c.ended == l.owner()
 	c.keepTurn(l)
-	if overdue && !l.reserved() && c.urgent == 0 {
+	switch {
+	case c.urgent != 0:
+	case l.reserved() && abandoned:
+		_ = c.do(l.address, opReserve, &reserve{id: l.owner()}, nil) // if this fails, the reservation expires
+	case !l.reserved() && (abandoned || overdue):
 		return c.resolve(l.holder, []span{point(ownColumns, l.address)})
+	default:
+		c.askAbout(l.owner())
 	}
 	return c.backoff.Wait(c.ctx)
+}
+
+// askAbout notes whether a task has ended. Most release their locks first, so only a lock that is met
+// afterwards is abandoned.
+func (c *caller) askAbout(owner id) {
+	if time.Now().Before(c.askAt) {
+		return
+	}
+	if c.call.Tasks.Ended(c.ctx, owner.task) {
+		c.ended = owner
+	}
+	c.askAt = time.Now().Add(askEvery)
 }
 
 // resolve ends an attempt of which it is not known whether it has committed, and that may have locks.

@@ -24,7 +24,7 @@ func (p *Protocol) Do(ctx context.Context, call store.Call, cmd []byte) ([]byte,
 		return reply, err
 	}
 	c := p.newCaller(ctx, call)
-	defer c.releaseTurn()
+	defer c.close()
 	var beside sync.WaitGroup
 	defer beside.Wait()
 	running, stop := context.WithCancel(ctx)
@@ -35,9 +35,7 @@ func (p *Protocol) Do(ctx context.Context, call store.Call, cmd []byte) ([]byte,
 	for {
 		var m missing
 		if details(err, reasonMissing, &m) {
-			a := &attempt{caller: c, cmd: cmd, ballot: ballot{holder: holder{newID(c.request.began), string(call.Key)}}}
-			reply, err = a.run(&m)
-			a.end(err)
+			reply, err = c.try(cmd, &m)
 		}
 		var l locked
 		switch {
@@ -55,8 +53,8 @@ func (p *Protocol) Do(ctx context.Context, call store.Call, cmd []byte) ([]byte,
 // DoFirst runs a command that changes one row of a column in its home, before all attempts that wait to lock
 // that row. It ends no intent, so it never waits for another range.
 func (p *Protocol) DoFirst(ctx context.Context, call store.Call, cmd []byte, col store.Col) ([]byte, error) {
-	c := &caller{ctx: ctx, p: p, call: call, request: newID(0), urgent: col}
-	defer c.releaseTurn()
+	c := &caller{ctx: ctx, p: p, call: call, request: id{0, call.Tasks.Begin()}, urgent: col}
+	defer c.close()
 	for {
 		reply, err := call.Send(ctx, call.Key, cmd)
 		var l locked
@@ -80,6 +78,16 @@ type attempt struct {
 	staged uint32 // how many parts it may have staged
 	sent   bool   // a commit may be on its way
 	timed  bool   // first was taken after the last read
+}
+
+// try makes one attempt, as a task that lasts until it has tried to release its locks.
+func (c *caller) try(cmd []byte, m *missing) ([]byte, error) {
+	task := c.call.Tasks.Begin()
+	defer c.call.Tasks.End(task)
+	a := &attempt{caller: c, cmd: cmd, ballot: ballot{holder: holder{id{c.request.began, task}, string(c.call.Key)}}}
+	reply, err := a.run(m)
+	a.end(err)
+	return reply, err
 }
 
 func (a *attempt) run(m *missing) ([]byte, error) {

@@ -12,7 +12,7 @@ import (
 // fence is the row of [Protocol.Intents] that says which attempts a home rejects: those in the list, and those of
 // earlier epochs. A full list is replaced by a new epoch, so the row is bounded and needs no clock.
 //
-// Format 1: u8 format | uvarint epoch | uvarint attempts, each uvarint began, u64 random.
+// Format 1: u8 format | uvarint epoch | uvarint attempts, each uvarint began, u64 task.
 type fence struct {
 	epoch   uint64
 	aborted []id

@@ -21,15 +21,17 @@
 // older waits and the younger starts again, so there is no deadlock.
 //
 // Locks that overlap in time could keep a request out for ever. So one that has waited for a second and meets the lock of a
-// younger one reserves the rows that it wanted: until it ends, no younger attempt gets a conflicting lock. The
-// reservation of a node that has died expires. Rows whose writers must not wait for readers at all are in
-// [Protocol.Unlocked].
+// younger one reserves the rows that it wanted: until it ends, no younger attempt gets a conflicting lock. Rows whose
+// writers must not wait for readers at all are in [Protocol.Unlocked].
 //
 // # Crashes
 //
 // An intent names its home. Whoever has waited [Protocol.Patience] for one asks the home to decide. The home returns the
 // decision if it has one. Otherwise it records an abort, which rejects a commit that is still on its way. Then the
 // waiter finishes. [Protocol.Sweep] does the same for intents that nobody waits for. No step depends on a clock for safety.
+//
+// Attempts and reservations are numbered by [store.Tasks]. A waiter that learns that the task in its way has ended, as
+// after the crash of a process, ends the intent or removes the reservation at once. A silent node's reservation expires.
 //
 // Ranges may split, merge and move between any two steps: locks go with their keys, and a change is applied only under its lock.
 //

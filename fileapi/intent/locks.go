@@ -11,21 +11,21 @@ import (
 
 // id names one attempt of a command.
 type id struct {
-	began  store.Time // by the coordinator's clock; the same for all attempts
-	random uint64
+	began store.Time // by the coordinator's clock; the same for all attempts
+	task  uint64     // see [store.Tasks]
 }
 
 func (i id) older(o id) bool {
-	return cmp.Or(cmp.Compare(i.began, o.began), cmp.Compare(i.random, o.random)) < 0
+	return cmp.Or(cmp.Compare(i.began, o.began), cmp.Compare(i.task, o.task)) < 0
 }
 
 func (i id) suffix() []byte {
-	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, uint64(i.began)), i.random)
+	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, uint64(i.began)), i.task)
 }
 
 func (i *id) wire(c *wire.Coder) {
 	wire.Uvarint(c, &i.began)
-	wire.U64(c, &i.random)
+	wire.U64(c, &i.task)
 }
 
 // holder is an attempt, and the key under which it is decided.
@@ -48,7 +48,7 @@ type intent struct {
 
 // intents is the row of [Protocol.Intents] that has no suffix. A range without locks has none.
 //
-// Format 1: u8 format | uvarint intents, each uvarint began, u64 random, home, uvarint locks,
+// Format 1: u8 format | uvarint intents, each uvarint began, u64 task, home, uvarint locks,
 // each u8 column, first address, end, u8 write.
 type intents []intent
 

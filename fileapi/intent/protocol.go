@@ -36,7 +36,7 @@ type Protocol struct {
 	// Waiting runs beside a command that has met a lock. It must return when ctx ends, which it does with the command.
 	Waiting func(ctx context.Context, call store.Call, cmd []byte)
 
-	// Patience is how long a request waits for an intent before it ends that.
+	// Patience is how long a request waits for an intent before it ends that, if its task may still run.
 	Patience time.Duration
 }
 

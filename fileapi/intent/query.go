@@ -22,7 +22,7 @@ func (p *Protocol) Ask(ctx context.Context, call store.Call, query []byte) ([]by
 		return reply, err
 	}
 	c := p.newCaller(ctx, call)
-	defer c.releaseTurn()
+	defer c.close()
 	var needs []span
 	var fetched pages
 	for round, doubted := 0, 0; ; {

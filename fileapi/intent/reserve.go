@@ -2,7 +2,7 @@ package intent
 
 import (
 	"context"
-	"math/rand/v2"
+	"encoding/binary"
 	"slices"
 	"time"
 
@@ -31,7 +31,7 @@ type reservation struct {
 
 // reservations is the row of [Protocol.Intents] with reservationsSuffix. It needs cluster version 4.
 //
-// Format 1: u8 format | uvarint reservations, each uvarint began, u64 random, uvarint spans, uvarint ms.
+// Format 1: u8 format | uvarint reservations, each uvarint began, u64 task, uvarint spans, uvarint ms.
 type reservations []reservation
 
 var reservationsSuffix = []byte{2}
@@ -57,18 +57,29 @@ func (l reservations) blocker(p *Protocol, self id, lock span) *locked {
 	for _, r := range l {
 		for _, s := range r.spans {
 			if r.id.began < self.began && p.conflicts(s, lock) {
-				return &locked{holder: holder{id{began: r.id.began}, bottom}, address: s.lo}
+				return r.metAt(s.lo)
 			}
 		}
 	}
 	return nil
 }
 
-// reserved reports whether a request met a reservation, and so there is no intent that it could end.
-func (l *locked) reserved() bool { return l.id.random == 0 }
+// metAt returns the conflict with a reservation. Its id has the task 0, and the real task is in place of a home.
+func (r reservation) metAt(address string) *locked {
+	task := binary.BigEndian.AppendUint64(nil, r.id.task)
+	return &locked{holder: holder{id{began: r.id.began}, string(task)}, address: address}
+}
 
-// newID returns an id that [locked.reserved] does not take for a reservation.
-func newID(began store.Time) id { return id{began, rand.Uint64() | 1} }
+// reserved reports whether a request met a reservation, and so there is no intent that it could end.
+func (l *locked) reserved() bool { return l.id.task == 0 }
+
+// owner returns the id of the attempt or the reservation that a request met.
+func (l *locked) owner() id {
+	if l.reserved() {
+		return id{l.id.began, binary.BigEndian.Uint64([]byte(l.home))}
+	}
+	return l.id
+}
 
 // reserve replaces a request's reservation in a range. Without spans it removes that.
 type reserve struct {

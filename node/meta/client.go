@@ -31,6 +31,7 @@ type Client struct {
 	sessions *raftgroup.Sessions
 	finder   *leader.Finder
 	batches  *batcher
+	tasks    *tasks
 	gated    map[store.Kind]version.Gated
 	waiters  map[store.Kind]store.Waiter
 
@@ -48,6 +49,7 @@ var _ store.NamedRows = (*Client)(nil)
 func NewClient(f fabric.Fabric, r *root.Client, sessions *raftgroup.Sessions, machines ...store.Machine) *Client {
 	c := &Client{fabric: f, root: r, sessions: sessions, finder: leader.New(f), gated: map[store.Kind]version.Gated{}}
 	c.batches = newBatcher(f)
+	c.tasks = newTasks(f)
 	c.waiters, c.coordinators = map[store.Kind]store.Waiter{}, map[store.Kind]store.Coordinator{}
 	for _, m := range machines {
 		if co, ok := m.(store.Coordinator); ok {
@@ -108,7 +110,7 @@ func (c *Client) coordinated(ctx context.Context, run *pb.MetaRun,
 		run.Key, run.Cmd = key, cmd
 		return c.routed(ctx, ns, key, try)
 	}
-	return co.Do(ctx, store.Call{NS: ns, Key: run.Key, Send: send, Rows: c, Killpoint: c.Killpoint}, run.Cmd)
+	return co.Do(ctx, store.Call{NS: ns, Key: run.Key, Send: send, Rows: c, Tasks: c.tasks, Killpoint: c.Killpoint}, run.Cmd)
 }
 
 // DoNamed replicates a machine's command that another process has named.
@@ -150,7 +152,7 @@ func (c *Client) Ask(ctx context.Context, ns store.NS, key, query []byte) ([]byt
 		return c.ask(ctx, ns, key, query)
 	}
 	send := func(ctx context.Context, key, query []byte) ([]byte, error) { return c.ask(ctx, ns, key, query) }
-	return co.Ask(ctx, store.Call{NS: ns, Key: key, Send: send, Rows: c, Killpoint: c.Killpoint}, query)
+	return co.Ask(ctx, store.Call{NS: ns, Key: key, Send: send, Rows: c, Tasks: c.tasks, Killpoint: c.Killpoint}, query)
 }
 
 func (c *Client) ask(ctx context.Context, ns store.NS, key, query []byte) ([]byte, error) {

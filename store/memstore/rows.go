@@ -56,7 +56,7 @@ func (s *Store) DoNamed(ctx context.Context, name store.CommandName, ns store.NS
 	id := store.CommandName{Client: name.Client, Seq: name.Seq}
 	send := func(ctx context.Context, key, cmd []byte) ([]byte, error) { return s.do(ctx, id, ns, key, cmd, placed) }
 	if c, ok := s.machines[ns.Kind()].(store.Coordinator); ok {
-		return c.Do(ctx, store.Call{NS: ns, Key: key, Send: send, Rows: s, Killpoint: noKillpoint{}}, cmd)
+		return c.Do(ctx, store.Call{NS: ns, Key: key, Send: send, Rows: s, Tasks: store.UntrackedTasks{}, Killpoint: noKillpoint{}}, cmd)
 	}
 	return send(ctx, key, cmd)
 }
@@ -119,7 +119,7 @@ func (s *Store) applyLocked(ns store.NS, key, cmd []byte, placed []store.Placed)
 func (s *Store) Ask(ctx context.Context, ns store.NS, key, query []byte) ([]byte, error) {
 	send := func(ctx context.Context, key, query []byte) ([]byte, error) { return s.ask(ctx, ns, key, query) }
 	if c, ok := s.machines[ns.Kind()].(store.Coordinator); ok {
-		return c.Ask(ctx, store.Call{NS: ns, Key: key, Send: send, Rows: s, Killpoint: noKillpoint{}}, query)
+		return c.Ask(ctx, store.Call{NS: ns, Key: key, Send: send, Rows: s, Tasks: store.UntrackedTasks{}, Killpoint: noKillpoint{}}, query)
 	}
 	return send(ctx, key, query)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -11,15 +12,14 @@ import (
 
 	files "github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/store"
 )
 
 // bubbleFiles renames and links files between the directories of a filesystem, whose ranges keep changing.
 type bubbleFiles struct {
 	*bubble
-	ns    store.NS
-	who   files.Caller
-	dirs  []files.Ino
+	splitFilesystem
 	moves []fileMove
 }
 
@@ -32,21 +32,32 @@ type fileMove struct {
 }
 
 func (b *bubble) makeFilesystem() *bubbleFiles {
-	ctx, n := b.t.Context(), b.Node("a1")
+	return &bubbleFiles{bubble: b, splitFilesystem: makeSplitFilesystem(b.t, b.Node("a1"))}
+}
+
+// splitFilesystem has a session, and three directories in a range each.
+type splitFilesystem struct {
+	ns   store.NS
+	who  files.Caller
+	dirs []files.Ino
+}
+
+func makeSplitFilesystem(t *testing.T, n *node.Node) splitFilesystem {
+	ctx := t.Context()
 	row, err := n.Store().CreateName(ctx, store.Name{Kind: store.NameFilesystem, Name: "fs", Owner: "o"})
-	require.NoError(b.t, err)
-	f := &bubbleFiles{bubble: b, ns: store.MakeNS(store.KindFile, row.ID), dirs: []files.Ino{files.Root}}
+	require.NoError(t, err)
+	f := splitFilesystem{ns: store.MakeNS(store.KindFile, row.ID), dirs: []files.Ino{files.Root}}
 	c := files.NewClient(n.Store(), f.ns)
 	_, err = c.Format(ctx, &files.Format{Mode: 0o777})
-	require.NoError(b.t, err)
-	require.NoError(b.t, c.Divide(ctx))
+	require.NoError(t, err)
+	require.NoError(t, c.Divide(ctx))
 	s, err := c.OpenSession(ctx, &files.OpenSession{Lease: files.MaxLease})
-	require.NoError(b.t, err)
+	require.NoError(t, err)
 	f.who.Session = s.Session
 	for _, name := range []string{"a", "b"} {
 		dir, err := c.Make(ctx, &files.Make{Caller: f.who, Dir: files.Root, Name: name, Type: files.TypeDir, Mode: 0o777})
-		require.NoError(b.t, err)
-		require.NoError(b.t, n.Ranges().Split(ctx, f.ns, dir.Ino.Key()))
+		require.NoError(t, err)
+		require.NoError(t, n.Ranges().Split(ctx, f.ns, dir.Ino.Key()))
 		f.dirs = append(f.dirs, dir.Ino)
 	}
 	return f

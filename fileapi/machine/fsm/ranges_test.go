@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,6 +36,7 @@ type rangeHost struct {
 	steps int                      // of the intent protocol
 	step  func(n int) error        // may be nil; with an error the coordinator is dead
 	asked func()                   // before each query; may be nil
+	tasks store.Tasks              // in place of the store's; may be nil
 	// sending is called before any command is sent, and may be nil.
 	sending func(ctx context.Context, key, cmd []byte) error
 }
@@ -43,6 +45,7 @@ func (h *rangeHost) Ask(ctx context.Context, call store.Call, query []byte) ([]b
 	if h.asked != nil {
 		h.asked()
 	}
+	call.Tasks = cmp.Or(h.tasks, call.Tasks)
 	return h.Machine.Ask(ctx, call, query)
 }
 
@@ -77,6 +80,7 @@ func (h *rangeHost) Do(ctx context.Context, call store.Call, cmd []byte) ([]byte
 		}
 		return send(ctx, key, msg)
 	}
+	call.Tasks = cmp.Or(h.tasks, call.Tasks)
 	return h.Machine.Do(ctx, call, cmd)
 }
 

@@ -62,7 +62,7 @@ var errReadOnly = store.Errorf(store.KindDenied, "change an off-site point", "it
 func (s *Store) Do(ctx context.Context, ns store.NS, key, cmd []byte, _ ...store.Placed) ([]byte, error) {
 	send := func(ctx context.Context, key, cmd []byte) ([]byte, error) { return s.apply(ctx, ns, key, cmd) }
 	if c, ok := s.machines[ns.Kind()].(store.Coordinator); ok {
-		return c.Do(ctx, store.Call{NS: ns, Key: key, Send: send, Rows: s, Killpoint: killpoint.Hook(nil)}, cmd)
+		return c.Do(ctx, store.Call{NS: ns, Key: key, Send: send, Rows: s, Tasks: store.UntrackedTasks{}, Killpoint: killpoint.Hook(nil)}, cmd)
 	}
 	return send(ctx, key, cmd)
 }
@@ -71,7 +71,7 @@ func (s *Store) Do(ctx context.Context, ns store.NS, key, cmd []byte, _ ...store
 func (s *Store) Ask(ctx context.Context, ns store.NS, key, query []byte) ([]byte, error) {
 	send := func(ctx context.Context, key, query []byte) ([]byte, error) { return s.ask(ctx, ns, key, query) }
 	if c, ok := s.machines[ns.Kind()].(store.Coordinator); ok {
-		return c.Ask(ctx, store.Call{NS: ns, Key: key, Send: send, Rows: s, Killpoint: killpoint.Hook(nil)}, query)
+		return c.Ask(ctx, store.Call{NS: ns, Key: key, Send: send, Rows: s, Tasks: store.UntrackedTasks{}, Killpoint: killpoint.Hook(nil)}, query)
 	}
 	return send(ctx, key, query)
 }

@@ -1,0 +1,139 @@
+package fsm
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/cairn-storage/cairn/fileapi/intent"
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/store"
+)
+
+// trackedTasks answer after a delay.
+type trackedTasks struct {
+	delay   time.Duration
+	last    atomic.Uint64
+	running sync.Map
+}
+
+func (t *trackedTasks) Begin() uint64 {
+	task := t.last.Add(1)
+	t.running.Store(task, true)
+	return task
+}
+
+func (t *trackedTasks) End(task uint64) { t.running.Delete(task) }
+
+func (t *trackedTasks) Ended(_ context.Context, task uint64) bool {
+	time.Sleep(t.delay)
+	_, running := t.running.Load(task)
+	return !running
+}
+
+func TestAbandonedIntentEndsAtOnce(t *testing.T) {
+	for last, died := 0, true; died; last++ {
+		inRanges(t, func(t *testing.T, e *ranged) {
+			tasks := &trackedTasks{}
+			e.host.tasks = tasks
+			e.make(e.a, "file", machine.TypeFile, 0o666)
+			e.host.steps, died = 0, false
+			e.host.step = func(n int) error {
+				died = n > last
+				if died {
+					return &store.Error{Kind: store.KindTimeout}
+				}
+				return nil
+			}
+			err := e.move(e.a, "file", e.b)
+			e.host.step = nil
+
+			began := time.Now()
+			require.Equal(t, err == nil, len(e.names(e.b)) == 1, "%v", err)
+			require.Equal(t, err == nil, len(e.names(e.a)) == 0, "%v", err)
+			e.make(e.a, "after", machine.TypeFile, 0o666)
+			e.make(e.b, "after", machine.TypeFile, 0o666)
+			require.Less(t, time.Since(began), 500*time.Millisecond, "after step %d", last)
+			for task := range tasks.running.Range {
+				require.Fail(t, "a task was not ended", "%d", task)
+			}
+			time.Sleep(time.Minute)
+			e.announce(e.first)
+			e.reap()
+		})
+	}
+}
+
+// With a delay, the waiter learns of the task's end when its locks are gone already.
+func TestWaiterLeavesARunningAttemptAlone(t *testing.T) {
+	for _, delay := range []time.Duration{0, 2500 * time.Millisecond} {
+		inRanges(t, func(t *testing.T, e *ranged) {
+			e.host.tasks = &trackedTasks{delay: delay}
+			for _, name := range []string{"warm", "alone", "file"} {
+				e.make(e.a, name, machine.TypeFile, 0o666)
+			}
+			require.NoError(t, e.move(e.a, "warm", e.b))
+			e.host.steps = 0
+			require.NoError(t, e.move(e.a, "alone", e.b))
+			undisturbed := e.host.steps
+
+			var waiter sync.WaitGroup
+			e.host.steps = 0
+			e.host.step = func(n int) error {
+				if n == undisturbed-2 { // the commit
+					waiter.Go(func() {
+						began := time.Now()
+						_, err := e.c.Lookup(ctx, &machine.Caller{}, e.b, "file")
+						assert.NoError(t, err)
+						assert.GreaterOrEqual(t, time.Since(began), 2*time.Second)
+					})
+					time.Sleep(2 * time.Second)
+				}
+				return nil
+			}
+			require.NoError(t, e.move(e.a, "file", e.b))
+			waiter.Wait()
+			require.Equal(t, undisturbed, e.host.steps, "nothing is aborted or repeated")
+		})
+	}
+}
+
+func TestAbandonedReservationEndsAtOnce(t *testing.T) {
+	inRanges(t, func(t *testing.T, e *ranged) {
+		e.host.tasks = &trackedTasks{}
+		from := e.make(e.a, "from", machine.TypeFile, 0o666)
+		require.NoError(t, e.put(from, 0, "text"))
+		var to []machine.Ino
+		for i := range 8 {
+			to = append(to, e.make(e.b, fmt.Sprint(i), machine.TypeFile, 0o666))
+		}
+		copyTo := func(i int) {
+			assert.NoError(t, e.c.Do(ctx, to[i], machine.OpCopy, &machine.Copy{Caller: e.as(0), From: from, To: to[i], Len: 4}, &machine.Copied{}))
+		}
+		var reservations atomic.Int64
+		var lossy atomic.Bool
+		lossy.Store(true)
+		e.host.sending = func(_ context.Context, _, cmd []byte) error {
+			if intent.Reserves(cmd) && lossy.Load() && reservations.Add(1) > 1 {
+				return &store.Error{Kind: store.KindTimeout}
+			}
+			return nil
+		}
+		stop := e.crowd(100*time.Millisecond, copyTo)
+		_, err := e.c.SetAttr(ctx, &machine.SetAttr{Caller: e.as(0), Ino: from, Set: machine.SetMode, Mode: 0o644})
+		require.NoError(t, err)
+		require.Greater(t, reservations.Load(), int64(1), "the removal was lost")
+		lossy.Store(false)
+
+		began := time.Now()
+		stop()
+		copyTo(0)
+		require.Less(t, time.Since(began), 3*time.Second)
+	})
+}
