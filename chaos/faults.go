@@ -171,6 +171,9 @@ func (r *run) checkPrompt(ops []history.Op, since time.Duration) error {
 
 // checkSmallPrompt fails if the slowest call on small files took too long.
 func (r *run) checkSmallPrompt(slowest workload.SmallCall) error {
+	if slowest.Took == 0 { // no call has ended
+		return nil
+	}
 	took := slowest.Took.Round(time.Millisecond)
 	at := r.log.Now() - time.Since(slowest.Began)
 	r.say("the slowest call of %s, at %.1f s on %s, took %v", workload.SmallFilesName, at.Seconds(), slowest.Mount, took)

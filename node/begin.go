@@ -61,7 +61,7 @@ func (n *Node) beginOnce(ctx context.Context) error {
 func (n *Node) openClients(writer uint32) {
 	sessions, view := raftgroup.NewSessions(writer), n.root.View()
 	remote := data.NewClient(n.fabric)
-	n.rows = meta.NewClient(n.fabric, n.root, sessions, n.opts.Machines...)
+	n.rows = meta.NewClient(n.fabric, n.root, sessions, n.tasks, n.opts.Machines...)
 	n.rows.Killpoint = n.opts.Killpoint
 	n.rows.Host = n.host
 	n.jobs = dispatch.Start(n.fabric, view, n.meta, n.rows)

@@ -59,6 +59,7 @@ type Node struct {
 
 	// The parts below need the root and exist once ready is closed.
 	rows     *meta.Client
+	tasks    *meta.Tasks
 	jobs     *dispatch.Dispatcher
 	peers    *peers.Peers
 	blobs    *blob.Client
@@ -162,6 +163,7 @@ func (n *Node) open(ctx context.Context) error {
 	for peer, addr := range n.id.Seeds {
 		n.addresses.fromMap(peer, addr)
 	}
+	n.tasks = meta.NewTasks(n.fabric)
 	n.openClock()
 	for _, step := range []func() error{n.mirror.open, n.openRaft, n.mirror.renew} {
 		if err := step(); err != nil {

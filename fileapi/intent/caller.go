@@ -8,27 +8,17 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// A request that met a lock is repeated after these pauses.
-const (
-	firstPause = time.Millisecond
-	mostPause  = 50 * time.Millisecond
-)
-
-// askEvery is how often a request that waits asks whether the task in its way has ended.
-const askEvery = 100 * time.Millisecond
-
 // caller sends the steps of one request.
 type caller struct {
 	ctx  context.Context
 	p    *Protocol
 	call store.Call
 
-	awaited id // the attempt that was last in the way
-	since   time.Time
-	askAt   time.Time // its node is not asked before
-	ended   id        // the last attempt or reservation whose task was found to have ended
-	backoff retry.Backoff
-	waiting func() // is called before each wait; may be nil
+	obstacles map[id]*obstacle // all that have been in the way
+	last      *obstacle
+	askAt     time.Time // no task is asked about before
+	backoff   retry.Backoff
+	waiting   func() // is called before each wait; may be nil
 
 	request   id
 	urgent    store.Col // see [Protocol.DoFirst]; 0: it is not
@@ -68,43 +58,6 @@ func (c *caller) ask(address string, op opcode, q, reply wirer) error {
 	}
 	store.ReportProgress(c.ctx)
 	return decode(b, reply, store.KindInternal, "reply")
-}
-
-// await gives an intent time to end, or ends it if it is abandoned or has had enough.
-func (c *caller) await(l *locked) error {
-	store.ReportProgress(c.ctx) // on another node, the request would lose its turn
-	if c.waiting != nil {
-		c.waiting()
-	}
-	if c.awaited != l.id || c.since.IsZero() {
-		c.awaited, c.since, c.backoff = l.id, time.Now(), retry.Jittered(firstPause, mostPause, 0.5)
-		c.askAt = c.since.Add(askEvery)
-	}
-	overdue := time.Since(c.since) >= c.p.Patience
-	abandoned := c.ended == l.owner()
-	c.keepTurn(l)
-	switch {
-	case c.urgent != 0:
-	case l.reserved() && abandoned:
-		_ = c.do(l.address, opReserve, &reserve{id: l.owner()}, nil) // if this fails, the reservation expires
-	case !l.reserved() && (abandoned || overdue):
-		return c.resolve(l.holder, []span{point(ownColumns, l.address)})
-	default:
-		c.askAbout(l.owner())
-	}
-	return c.backoff.Wait(c.ctx)
-}
-
-// askAbout notes whether a task has ended. Most release their locks first, so only a lock that is met
-// afterwards is abandoned.
-func (c *caller) askAbout(owner id) {
-	if time.Now().Before(c.askAt) {
-		return
-	}
-	if c.call.Tasks.Ended(c.ctx, owner.task) {
-		c.ended = owner
-	}
-	c.askAt = time.Now().Add(askEvery)
 }
 
 // resolve ends an attempt of which it is not known whether it has committed, and that may have locks.

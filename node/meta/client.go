@@ -31,7 +31,7 @@ type Client struct {
 	sessions *raftgroup.Sessions
 	finder   *leader.Finder
 	batches  *batcher
-	tasks    *tasks
+	tasks    *Tasks
 	gated    map[store.Kind]version.Gated
 	waiters  map[store.Kind]store.Waiter
 
@@ -46,10 +46,10 @@ var _ store.NamedRows = (*Client)(nil)
 
 // NewClient returns a client whose commands are named by sessions. It sends no command of the
 // machines that needs a later version than the cluster's.
-func NewClient(f fabric.Fabric, r *root.Client, sessions *raftgroup.Sessions, machines ...store.Machine) *Client {
+func NewClient(f fabric.Fabric, r *root.Client, sessions *raftgroup.Sessions, tasks *Tasks, machines ...store.Machine) *Client {
 	c := &Client{fabric: f, root: r, sessions: sessions, finder: leader.New(f), gated: map[store.Kind]version.Gated{}}
 	c.batches = newBatcher(f)
-	c.tasks = newTasks(f)
+	c.tasks = tasks
 	c.waiters, c.coordinators = map[store.Kind]store.Waiter{}, map[store.Kind]store.Coordinator{}
 	for _, m := range machines {
 		if co, ok := m.(store.Coordinator); ok {

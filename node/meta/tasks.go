@@ -21,8 +21,8 @@ const (
 	taskTimeout = 250 * time.Millisecond
 )
 
-// tasks are the [store.Tasks] of a node's process.
-type tasks struct {
+// Tasks are the [store.Tasks] of a node's process.
+type Tasks struct {
 	fabric fabric.Fabric
 
 	mu      sync.Mutex
@@ -30,14 +30,15 @@ type tasks struct {
 	running map[uint64]bool
 }
 
-func newTasks(f fabric.Fabric) *tasks {
-	t := &tasks{fabric: f, counter: rand.Uint64(), running: map[uint64]bool{}}
+// NewTasks begins to answer other nodes. Call it early: until then, they wait for the locks of the previous process.
+func NewTasks(f fabric.Fabric) *Tasks {
+	t := &Tasks{fabric: f, counter: rand.Uint64(), running: map[uint64]bool{}}
 	rpc.MetaTaskState.Handle(f, t.state)
 	return t
 }
 
 // Begin implements [store.Tasks].
-func (t *tasks) Begin() uint64 {
+func (t *Tasks) Begin() uint64 {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.counter++
@@ -47,14 +48,14 @@ func (t *tasks) Begin() uint64 {
 }
 
 // End implements [store.Tasks].
-func (t *tasks) End(task uint64) {
+func (t *Tasks) End(task uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	delete(t.running, task)
 }
 
 // Ended implements [store.Tasks]. A host that refuses connections has no process that could run the task.
-func (t *tasks) Ended(ctx context.Context, task uint64) bool {
+func (t *Tasks) Ended(ctx context.Context, task uint64) bool {
 	ctx, cancel := context.WithTimeout(ctx, taskTimeout)
 	defer cancel()
 	node := placement.NodeID(task >> counterBits)
@@ -65,7 +66,7 @@ func (t *tasks) Ended(ctx context.Context, task uint64) bool {
 	return state.Ended
 }
 
-func (t *tasks) state(_ context.Context, _ fabric.Peer, q *pb.MetaTask) (*pb.MetaTaskStateReply, error) {
+func (t *Tasks) state(_ context.Context, _ fabric.Peer, q *pb.MetaTask) (*pb.MetaTaskStateReply, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return &pb.MetaTaskStateReply{Ended: !t.running[q.Task]}, nil

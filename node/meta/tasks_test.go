@@ -16,11 +16,11 @@ func TestOnlyEvidenceEndsATask(t *testing.T) {
 		ctx, network := t.Context(), fabric.NewNetwork()
 		near, far := network.Join(1), network.Join(2)
 		defer near.Close()
-		asker, owner := newTasks(near), newTasks(far)
+		asker, owner := NewTasks(near), NewTasks(far)
 
 		running, finished := owner.Begin(), owner.Begin()
 		owner.End(finished)
-		for _, at := range []*tasks{asker, owner} {
+		for _, at := range []*Tasks{asker, owner} {
 			require.False(t, at.Ended(ctx, running))
 			require.True(t, at.Ended(ctx, finished))
 		}
@@ -37,7 +37,7 @@ func TestOnlyEvidenceEndsATask(t *testing.T) {
 		far = network.Join(2)
 		defer far.Close()
 		require.False(t, asker.Ended(ctx, running), "a released node does not serve the call")
-		newTasks(far).Begin()
+		NewTasks(far).Begin()
 		require.True(t, asker.Ended(ctx, running), "another process runs")
 	})
 }

@@ -3,6 +3,7 @@ package fsm
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -136,4 +137,85 @@ func TestAbandonedReservationEndsAtOnce(t *testing.T) {
 		copyTo(0)
 		require.Less(t, time.Since(began), 3*time.Second)
 	})
+}
+
+// abandon runs a command whose coordinator dies with all its locks, before the commit.
+func (e *ranged) abandon(command func() error) {
+	const opCommit = 3
+	dead := false
+	e.host.sending = func(_ context.Context, _, cmd []byte) error {
+		dead = dead || intent.Owns(cmd) && cmd[2] == opCommit
+		if dead {
+			return &store.Error{Kind: store.KindTimeout}
+		}
+		return nil
+	}
+	require.Error(e.t, command())
+	require.True(e.t, dead)
+	e.host.sending = nil
+}
+
+func TestManyAbandonedIntentsEndAtOnce(t *testing.T) {
+	inRanges(t, func(t *testing.T, e *ranged) {
+		e.host.tasks = &trackedTasks{}
+		from := e.make(e.a, "from", machine.TypeFile, 0o666)
+		require.NoError(t, e.put(from, 0, "text"))
+		var copies []machine.Ino
+		for i := range 32 {
+			copies = append(copies, e.make(e.b, fmt.Sprint(i), machine.TypeFile, 0o666))
+		}
+		for _, to := range copies {
+			e.abandon(func() error {
+				return e.c.Do(ctx, to, machine.OpCopy, &machine.Copy{Caller: e.as(0), From: from, To: to, Len: 4}, &machine.Copied{})
+			})
+		}
+		_, err := e.c.SetAttr(within(t, 500*time.Millisecond), &machine.SetAttr{Caller: e.as(0), Ino: from, Set: machine.SetMode, Mode: 0o644})
+		require.NoError(t, err)
+		time.Sleep(time.Minute)
+		e.announce(e.first)
+		e.reap()
+	})
+}
+
+// The renames all lock one file, so they meet each other between two meetings with the abandoned intent.
+func TestCrowdGetsPastAnAbandonedIntent(t *testing.T) {
+	for name, c := range map[string]struct {
+		tasks store.Tasks
+		limit time.Duration
+	}{
+		"crashed": {&trackedTasks{}, 2 * time.Second},
+		"silent":  {store.UntrackedTasks{}, 6 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inRanges(t, func(t *testing.T, e *ranged) {
+				const waiters = 16
+				e.host.tasks = c.tasks
+				shared := e.make(e.deep(machine.Root, "c"), "shared", machine.TypeFile, 0o666)
+				for i := range waiters {
+					_, err := e.c.Link(ctx, &machine.Link{Caller: e.as(0), Ino: shared, Dir: e.a, Name: fmt.Sprint(i)})
+					require.NoError(t, err)
+				}
+				e.make(e.a, "victim", machine.TypeFile, 0o666)
+				e.abandon(func() error { return e.move(e.a, "victim", e.b) })
+				time.Sleep(time.Second)
+				e.host.sending = func(context.Context, []byte, []byte) error {
+					time.Sleep(2*time.Millisecond + rand.N(2*time.Millisecond))
+					return nil
+				}
+				limited := within(t, c.limit)
+				var renames sync.WaitGroup
+				for i := range waiters {
+					renames.Go(func() {
+						name := fmt.Sprint(i)
+						_, err := e.c.Rename(limited, &machine.Rename{Caller: e.as(0), Dir: e.a, Name: name, ToDir: e.b, ToName: name})
+						assert.NoError(t, err)
+					})
+				}
+				renames.Wait()
+				time.Sleep(time.Minute)
+				e.announce(e.first)
+				e.reap()
+			})
+		})
+	}
 }
