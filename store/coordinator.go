@@ -38,10 +38,21 @@ type Tasks interface {
 	// Begin returns a number that is not 0 and that no other task has.
 	Begin() (task uint64)
 	End(task uint64)
-	// Ended reports whether there is evidence that a task, or its process, has ended. Silence is none.
-	// It is a hint: it returns soon, and nothing may depend on it for safety.
-	Ended(ctx context.Context, task uint64) bool
+	// State asks the task's node. The answer is a hint: nothing may depend on it for safety.
+	State(ctx context.Context, task uint64) TaskState
 }
+
+// TaskState is what one node can tell of another's task.
+type TaskState uint8
+
+const (
+	// TaskRunning says that the task runs, or that its node cannot be asked.
+	TaskRunning TaskState = iota
+	// TaskSilent says that its node was asked and did not answer.
+	TaskSilent
+	// TaskEnded says that there is evidence that the task, or its process, has ended.
+	TaskEnded
+)
 
 // UntrackedTasks are the [Tasks] of a store that cannot outlive its coordinators.
 type UntrackedTasks struct{}
@@ -52,5 +63,5 @@ func (UntrackedTasks) Begin() uint64 { return rand.Uint64() | 1 }
 // End implements [Tasks].
 func (UntrackedTasks) End(uint64) {}
 
-// Ended implements [Tasks].
-func (UntrackedTasks) Ended(context.Context, uint64) bool { return false }
+// State implements [Tasks].
+func (UntrackedTasks) State(context.Context, uint64) TaskState { return TaskRunning }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -14,11 +13,8 @@ type caller struct {
 	p    *Protocol
 	call store.Call
 
-	obstacles map[id]*obstacle // all that have been in the way
-	last      *obstacle
-	askAt     time.Time // no task is asked about before
-	backoff   retry.Backoff
-	waiting   func() // is called before each wait; may be nil
+	waits
+	waiting func() // is called before each wait; may be nil
 
 	request   id
 	urgent    store.Col // see [Protocol.DoFirst]; 0: it is not
@@ -34,6 +30,7 @@ func (p *Protocol) newCaller(ctx context.Context, call store.Call) *caller {
 }
 
 func (c *caller) close() {
+	c.stopAsking()
 	c.releaseTurn()
 	c.call.Tasks.End(c.request.task)
 }

@@ -1,6 +1,8 @@
 package intent
 
 import (
+	"context"
+	"sync"
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/retry"
@@ -11,16 +13,33 @@ const (
 	// A request that met a lock is repeated after these pauses.
 	firstPause = time.Millisecond
 	mostPause  = 50 * time.Millisecond
-	// askEvery is how long a request waits before it asks whether a task has ended, and again after each "no".
+	// askEvery is how long a request waits before it asks about any task, and before it asks about one again.
 	askEvery = 100 * time.Millisecond
 )
 
-// obstacle is what a request knows of an attempt or a reservation that has been in its way. It is kept to the
-// request's end, because waiters meet each other's locks between two meetings with the one that stops them all.
+// waits is what a request remembers from one conflict to the next.
+type waits struct {
+	// obstacles are all kept, because waiters meet each other's locks between two meetings with the one that stops them all.
+	obstacles map[id]*obstacle
+	askFrom   time.Time
+
+	last    *obstacle
+	since   time.Time // no other has been in the way after this
+	backoff retry.Backoff
+
+	questions sync.WaitGroup
+}
+
+// obstacle is an attempt or a reservation that has been in a request's way.
 type obstacle struct {
-	since time.Time
-	// ended says that its task has. Most tasks release their locks first, so only one that is met afterwards is abandoned.
-	ended bool
+	firstMet time.Time
+	// state was known before the request was last sent. Most tasks release their locks and then end, so
+	// a later answer would not show that a lock is abandoned.
+	state store.TaskState
+
+	askAt  time.Time
+	answer chan store.TaskState // nil unless a question is open
+	cancel context.CancelFunc   // of the open question
 }
 
 // await gives an intent or a reservation time to end, or ends it if it is abandoned or has had enough.
@@ -30,46 +49,76 @@ func (c *caller) await(l *locked) error {
 		c.waiting()
 	}
 	o := c.meet(l.owner())
-	overdue := time.Since(o.since) >= c.p.Patience
+	abandoned := o.state == store.TaskEnded
+	overdue := c.waitedFor(o) >= c.p.Patience
 	c.keepTurn(l)
 	switch {
 	case c.urgent != 0:
-	case l.reserved() && o.ended:
+	case l.reserved() && abandoned:
 		_ = c.do(l.address, opReserve, &reserve{id: l.owner()}, nil) // if this fails, the reservation expires
-	case !l.reserved() && (o.ended || overdue):
+	case !l.reserved() && (abandoned || overdue):
 		return c.resolve(l.holder, []span{point(ownColumns, l.address)})
 	default:
-		o.ended = c.hasEnded(l.owner().task)
+		c.askAbout(o, l.owner().task)
 	}
 	return c.backoff.Wait(c.ctx)
 }
 
-// meet returns the obstacle of an id. The pauses begin anew unless it was the last one too.
-func (c *caller) meet(owner id) *obstacle {
-	if c.obstacles == nil {
-		c.obstacles = map[id]*obstacle{}
-		c.askAt = time.Now().Add(askEvery)
+// meet returns the obstacle of an id, and makes it the last.
+func (w *waits) meet(owner id) *obstacle {
+	now := time.Now()
+	if w.obstacles == nil {
+		w.obstacles = map[id]*obstacle{}
+		w.askFrom = now.Add(askEvery)
 	}
-	o := c.obstacles[owner]
+	o := w.obstacles[owner]
 	if o == nil {
-		o = &obstacle{since: time.Now()}
-		c.obstacles[owner] = o
+		o = &obstacle{firstMet: now, askAt: w.askFrom}
+		w.obstacles[owner] = o
 	}
-	if o != c.last {
-		c.last = o
-		c.backoff = retry.Jittered(firstPause, mostPause, 0.5)
+	if o != w.last {
+		w.last = o
+		w.since = now
+		w.backoff = retry.Jittered(firstPause, mostPause, 0.5)
 	}
 	return o
 }
 
-// hasEnded asks about a task if that is due. A node that has crashed may have left many, so a "yes" delays no question.
-func (c *caller) hasEnded(task uint64) bool {
-	if time.Now().Before(c.askAt) {
-		return false
+// waitedFor returns the wait that counts against the last obstacle. For a running task that is only
+// the uninterrupted part, so that a crowd is less likely to abort each attempt of a slow command.
+func (w *waits) waitedFor(o *obstacle) time.Duration {
+	if o.state == store.TaskSilent {
+		return time.Since(o.firstMet)
 	}
-	if c.call.Tasks.Ended(c.ctx, task) {
-		return true
+	return time.Since(w.since)
+}
+
+// askAbout takes the answer to an open question, or asks if that is due. It never waits for the task's node.
+func (c *caller) askAbout(o *obstacle, task uint64) {
+	select {
+	case o.state = <-o.answer:
+		o.answer = nil
+		o.askAt = time.Now().Add(askEvery)
+	default:
 	}
-	c.askAt = time.Now().Add(askEvery)
-	return false
+	if o.answer != nil || time.Now().Before(o.askAt) {
+		return
+	}
+	ctx, cancel := context.WithCancel(c.ctx)
+	answer := make(chan store.TaskState, 1)
+	o.answer = answer
+	o.cancel = cancel
+	c.questions.Go(func() {
+		defer cancel()
+		answer <- c.call.Tasks.State(ctx, task)
+	})
+}
+
+func (w *waits) stopAsking() {
+	for _, o := range w.obstacles {
+		if o.answer != nil {
+			o.cancel()
+		}
+	}
+	w.questions.Wait()
 }

@@ -14,11 +14,12 @@ import (
 )
 
 const (
-	// A task's number is its node's, followed by counterBits of a counter that begins at random in each
-	// process. Released nodes use random numbers, which almost never name a node.
+	// A task's number is its node's, followed by counterBits of a counter that begins at random in each process.
 	counterBits = 40
+	// maxTaskNode is the highest node that is asked. Released nodes use random numbers, which are mostly above it.
+	maxTaskNode = 1<<16 - 1
 	// taskTimeout is how long a node gets to say whether it runs a task.
-	taskTimeout = 250 * time.Millisecond
+	taskTimeout = time.Second
 )
 
 // Tasks are the [store.Tasks] of a node's process.
@@ -33,7 +34,7 @@ type Tasks struct {
 // NewTasks begins to answer other nodes. Call it early: until then, they wait for the locks of the previous process.
 func NewTasks(f fabric.Fabric) *Tasks {
 	t := &Tasks{fabric: f, counter: rand.Uint64(), running: map[uint64]bool{}}
-	rpc.MetaTaskState.Handle(f, t.state)
+	rpc.MetaTaskState.Handle(f, t.serve)
 	return t
 }
 
@@ -54,19 +55,25 @@ func (t *Tasks) End(task uint64) {
 	delete(t.running, task)
 }
 
-// Ended implements [store.Tasks]. A host that refuses connections has no process that could run the task.
-func (t *Tasks) Ended(ctx context.Context, task uint64) bool {
+// State implements [store.Tasks]. A host that refuses connections has no process that could run the task.
+func (t *Tasks) State(ctx context.Context, task uint64) store.TaskState {
+	node := placement.NodeID(task >> counterBits)
+	if node > maxTaskNode {
+		return store.TaskRunning
+	}
 	ctx, cancel := context.WithTimeout(ctx, taskTimeout)
 	defer cancel()
-	node := placement.NodeID(task >> counterBits)
-	state, err := rpc.MetaTaskState.Call(ctx, t.fabric, node, &pb.MetaTask{Task: task})
-	if err != nil {
-		return store.ReasonOf(err) == store.ReasonRefused
+	reply, err := rpc.MetaTaskState.Call(ctx, t.fabric, node, &pb.MetaTask{Task: task})
+	switch {
+	case reply.GetEnded(), store.ReasonOf(err) == store.ReasonRefused:
+		return store.TaskEnded
+	case err != nil:
+		return store.TaskSilent
 	}
-	return state.Ended
+	return store.TaskRunning
 }
 
-func (t *Tasks) state(_ context.Context, _ fabric.Peer, q *pb.MetaTask) (*pb.MetaTaskStateReply, error) {
+func (t *Tasks) serve(_ context.Context, _ fabric.Peer, q *pb.MetaTask) (*pb.MetaTaskStateReply, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return &pb.MetaTaskStateReply{Ended: !t.running[q.Task]}, nil

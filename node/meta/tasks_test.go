@@ -9,6 +9,7 @@ import (
 
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 func TestOnlyEvidenceEndsATask(t *testing.T) {
@@ -21,23 +22,24 @@ func TestOnlyEvidenceEndsATask(t *testing.T) {
 		running, finished := owner.Begin(), owner.Begin()
 		owner.End(finished)
 		for _, at := range []*Tasks{asker, owner} {
-			require.False(t, at.Ended(ctx, running))
-			require.True(t, at.Ended(ctx, finished))
+			require.Equal(t, store.TaskRunning, at.State(ctx, running))
+			require.Equal(t, store.TaskEnded, at.State(ctx, finished))
 		}
+		require.Equal(t, store.TaskRunning, asker.State(ctx, 0x9e3779b97f4a7c15), "the number of a released node")
 
 		network.SetFaults(func(_, _ placement.NodeID, _ fabric.Method) fabric.Fault { return fabric.Fault{DropRequest: true} })
 		began := time.Now()
-		require.False(t, asker.Ended(ctx, finished), "the node is silent")
+		require.Equal(t, store.TaskSilent, asker.State(ctx, finished))
 		require.Equal(t, taskTimeout, time.Since(began))
 		network.SetFaults(nil)
 
 		far.Close()
-		require.True(t, asker.Ended(ctx, running), "the host refuses connections")
+		require.Equal(t, store.TaskEnded, asker.State(ctx, running), "the host refuses connections")
 
 		far = network.Join(2)
 		defer far.Close()
-		require.False(t, asker.Ended(ctx, running), "a released node does not serve the call")
+		require.Equal(t, store.TaskSilent, asker.State(ctx, running), "the node does not serve the call")
 		NewTasks(far).Begin()
-		require.True(t, asker.Ended(ctx, running), "another process runs")
+		require.Equal(t, store.TaskEnded, asker.State(ctx, running), "another process runs")
 	})
 }

@@ -14,12 +14,14 @@ import (
 
 	"github.com/cairn-storage/cairn/fileapi/intent"
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
-// trackedTasks answer after a delay.
+// trackedTasks answer after a delay, or report silence then.
 type trackedTasks struct {
 	delay   time.Duration
+	silent  bool
 	last    atomic.Uint64
 	running sync.Map
 }
@@ -32,10 +34,14 @@ func (t *trackedTasks) Begin() uint64 {
 
 func (t *trackedTasks) End(task uint64) { t.running.Delete(task) }
 
-func (t *trackedTasks) Ended(_ context.Context, task uint64) bool {
-	time.Sleep(t.delay)
-	_, running := t.running.Load(task)
-	return !running
+func (t *trackedTasks) State(ctx context.Context, task uint64) store.TaskState {
+	if retry.Sleep(ctx, t.delay) != nil || t.silent {
+		return store.TaskSilent
+	}
+	if _, running := t.running.Load(task); running {
+		return store.TaskRunning
+	}
+	return store.TaskEnded
 }
 
 func TestAbandonedIntentEndsAtOnce(t *testing.T) {
@@ -71,7 +77,7 @@ func TestAbandonedIntentEndsAtOnce(t *testing.T) {
 	}
 }
 
-// With a delay, the waiter learns of the task's end when its locks are gone already.
+// An answer that takes longer than the attempt does not delay the waiter.
 func TestWaiterLeavesARunningAttemptAlone(t *testing.T) {
 	for _, delay := range []time.Duration{0, 2500 * time.Millisecond} {
 		inRanges(t, func(t *testing.T, e *ranged) {
@@ -92,7 +98,7 @@ func TestWaiterLeavesARunningAttemptAlone(t *testing.T) {
 						began := time.Now()
 						_, err := e.c.Lookup(ctx, &machine.Caller{}, e.b, "file")
 						assert.NoError(t, err)
-						assert.GreaterOrEqual(t, time.Since(began), 2*time.Second)
+						assert.InDelta(t, 2.05, time.Since(began).Seconds(), 0.06)
 					})
 					time.Sleep(2 * time.Second)
 				}
@@ -139,12 +145,16 @@ func TestAbandonedReservationEndsAtOnce(t *testing.T) {
 	})
 }
 
+func isCommit(cmd []byte) bool {
+	const opCommit = 3
+	return intent.Owns(cmd) && cmd[2] == opCommit
+}
+
 // abandon runs a command whose coordinator dies with all its locks, before the commit.
 func (e *ranged) abandon(command func() error) {
-	const opCommit = 3
 	dead := false
 	e.host.sending = func(_ context.Context, _, cmd []byte) error {
-		dead = dead || intent.Owns(cmd) && cmd[2] == opCommit
+		dead = dead || isCommit(cmd)
 		if dead {
 			return &store.Error{Kind: store.KindTimeout}
 		}
@@ -177,41 +187,51 @@ func TestManyAbandonedIntentsEndAtOnce(t *testing.T) {
 	})
 }
 
-// The renames all lock one file, so they meet each other between two meetings with the abandoned intent.
+// linksInA gives one file of a third range a name in a for each waiter. Renames of these names meet each
+// other's locks between two meetings with any other lock.
+func (e *ranged) linksInA(waiters int) (names []string) {
+	shared := e.make(e.deep(machine.Root, "c"), "shared", machine.TypeFile, 0o666)
+	for i := range waiters {
+		names = append(names, fmt.Sprint(i))
+		_, err := e.c.Link(ctx, &machine.Link{Caller: e.as(0), Ino: shared, Dir: e.a, Name: names[i]})
+		require.NoError(e.t, err)
+	}
+	return names
+}
+
+func (e *ranged) moveAllToB(ctx context.Context, names []string) {
+	var renames sync.WaitGroup
+	for _, name := range names {
+		renames.Go(func() {
+			_, err := e.c.Rename(ctx, &machine.Rename{Caller: e.as(0), Dir: e.a, Name: name, ToDir: e.b, ToName: name})
+			assert.NoError(e.t, err)
+		})
+	}
+	renames.Wait()
+}
+
+func roundTrip() { time.Sleep(2*time.Millisecond + rand.N(2*time.Millisecond)) }
+
 func TestCrowdGetsPastAnAbandonedIntent(t *testing.T) {
 	for name, c := range map[string]struct {
 		tasks store.Tasks
 		limit time.Duration
 	}{
 		"crashed": {&trackedTasks{}, 2 * time.Second},
-		"silent":  {store.UntrackedTasks{}, 6 * time.Second},
+		"silent":  {&trackedTasks{delay: time.Second, silent: true}, 6 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inRanges(t, func(t *testing.T, e *ranged) {
-				const waiters = 16
 				e.host.tasks = c.tasks
-				shared := e.make(e.deep(machine.Root, "c"), "shared", machine.TypeFile, 0o666)
-				for i := range waiters {
-					_, err := e.c.Link(ctx, &machine.Link{Caller: e.as(0), Ino: shared, Dir: e.a, Name: fmt.Sprint(i)})
-					require.NoError(t, err)
-				}
+				names := e.linksInA(16)
 				e.make(e.a, "victim", machine.TypeFile, 0o666)
 				e.abandon(func() error { return e.move(e.a, "victim", e.b) })
 				time.Sleep(time.Second)
 				e.host.sending = func(context.Context, []byte, []byte) error {
-					time.Sleep(2*time.Millisecond + rand.N(2*time.Millisecond))
+					roundTrip()
 					return nil
 				}
-				limited := within(t, c.limit)
-				var renames sync.WaitGroup
-				for i := range waiters {
-					renames.Go(func() {
-						name := fmt.Sprint(i)
-						_, err := e.c.Rename(limited, &machine.Rename{Caller: e.as(0), Dir: e.a, Name: name, ToDir: e.b, ToName: name})
-						assert.NoError(t, err)
-					})
-				}
-				renames.Wait()
+				e.moveAllToB(within(t, c.limit), names)
 				time.Sleep(time.Minute)
 				e.announce(e.first)
 				e.reap()
