@@ -35,6 +35,7 @@ func NewServer(h http.Handler, logger *slog.Logger) *http.Server {
 		ConnContext:                  withConn,
 		ConnState:                    httpguard.ConnState,
 		MaxHeaderBytes:               maxHeader,
+		MaxHeaderValueCount:          maxHeader, // S3 limits the size of the headers, not their number
 		ReadHeaderTimeout:            headerTimeout,
 		IdleTimeout:                  idleTimeout,
 		DisableGeneralOptionsHandler: true,
