@@ -28,7 +28,6 @@ install() {
 	command -v mkfs.btrfs >/dev/null || want+=(btrfs-progs)
 	/usr/bin/python3 -c 'import boto3' 2>/dev/null || want+=(python3-boto3)
 	command -v chromium >/dev/null || want+=(chromium fonts-dejavu-core)
-	command -v npm >/dev/null || want+=(npm)
 	command -v sqlite3 >/dev/null || want+=(sqlite3)
 	compgen -G '/usr/lib/postgresql/*/bin/pgbench' >/dev/null || want+=(postgresql)
 	if [ -n "${TEST_CAIRN_ALL:-}" ]; then # for the guest of TestVolumeGuest
@@ -66,8 +65,12 @@ install_idle() (
 
 # install_web installs the console's accessibility checker and type checker.
 install_web() {
-	local dir=${TEST_CAIRN_WEB:-} packages=(axe-core@4.14.1 typescript@5.9.3)
-	[ -n "$dir" ] && command -v npm >/dev/null || return 0
+	local dir=${TEST_CAIRN_WEB:-} packages=(axe-core@4.14.2 typescript@7.1.2)
+	[ -n "$dir" ] || return 0
+	if ! node -e 'process.exit(parseInt(process.versions.node) < 26 ? 1 : 0)' 2>/dev/null; then
+		echo "the console's checkers need Node.js 26 or later, with npm; install it from https://nodejs.org"
+		return 1
+	fi
 	npm ls --silent --prefix "$dir" "${packages[@]}" >/dev/null 2>&1 ||
 		npm install --silent --ignore-scripts --no-audit --no-fund --prefix "$dir" "${packages[@]}"
 }
@@ -76,7 +79,7 @@ install_tools() {
 	local dir=$TEST_CAIRN_TOOLS
 	[ ! -d "$dir/node_modules/@aws-sdk/client-s3" ] || return 0
 	command -v micromamba >/dev/null || { echo "make test-all needs micromamba, for MinIO, SeaweedFS, pyarrow and Node.js"; return 1; }
-	micromamba create -y -q -p "$dir" -c conda-forge minio-server minio-client seaweedfs pyarrow nodejs
+	micromamba create -y -q -p "$dir" -c conda-forge minio-server minio-client seaweedfs pyarrow 'nodejs>=26'
 	PATH=$dir/bin:$PATH npm install --silent --ignore-scripts --no-audit --no-fund --prefix "$dir" \
 		@aws-sdk/{client-s3,lib-storage,s3-request-presigner,s3-presigned-post}
 }
@@ -119,8 +122,8 @@ install_kubernetes() {
 	install_root kubelet extract $packages,containerd,runc,mount,util-linux,e2fsprogs,xfsprogs
 }
 
-install
 install_web
+install
 if [ -n "${TEST_CAIRN_ALL:-}" ]; then
 	install_tools
 	install_roots
