@@ -7,8 +7,7 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 )
 
 // maxText bounds what a client chooses of a record outside its parameters, in bytes.
@@ -48,7 +47,7 @@ func (c *Call) Records(region string, at time.Time) []Record {
 		accounts = accounts[1:]
 	}
 	if len(accounts) > 1 {
-		r.SharedID = uuid.NewString()
+		r.SharedID = uuid.New().String()
 	}
 	records := make([]Record, len(accounts))
 	for i, account := range accounts {
@@ -60,7 +59,7 @@ func (c *Call) Records(region string, at time.Time) []Record {
 // seenBy returns an account's copy. The owner of one resource does not learn of another's, nor a
 // caller who was refused whose it is that he asked for, or that it exists.
 func (r Record) seenBy(account string) Record {
-	r.ID, r.Recipient = uuid.NewString(), account
+	r.ID, r.Recipient = uuid.New().String(), account
 	if r.Caller.Account != "" && r.Caller.Account != account {
 		r.Resources = slices.DeleteFunc(slices.Clone(r.Resources), func(res Resource) bool { return res.Account != account })
 		r.Caller = Caller{Type: "AWSAccount", PrincipalID: r.Caller.PrincipalID, Account: r.Caller.Account, InvokedBy: r.Caller.InvokedBy}

@@ -7,8 +7,7 @@ import (
 	"slices"
 	"sync"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/cairn-storage/cairn/store"
 )
@@ -162,7 +161,7 @@ func (s *Service) dropAliases(ctx context.Context, deleted map[string]bool) erro
 // whose own clock is wrong must not end a key before its day. Who dies here leaves a name
 // that nobody looks up.
 func (s *Service) clock(ctx context.Context) (store.Time, error) {
-	n, err := s.names.CreateName(ctx, store.Name{Kind: store.NameKeyAlias, Name: "now/" + uuid.NewString()})
+	n, err := s.names.CreateName(ctx, store.Name{Kind: store.NameKeyAlias, Name: "now/" + uuid.New().String()})
 	if err != nil {
 		return 0, err
 	}

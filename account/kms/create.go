@@ -4,8 +4,7 @@ import (
 	"context"
 	"maps"
 	"strings"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/store"
@@ -60,7 +59,7 @@ func (s *Service) Create(ctx context.Context, spec Spec) (Key, error) {
 
 // create makes a key unless the alias has one; it returns that of the alias.
 func (s *Service) create(ctx context.Context, want Key, alias string) (k Key, fresh bool, err error) {
-	want.ID, want.State = uuid.NewString(), Enabled
+	want.ID, want.State = uuid.New().String(), Enabled
 	var era store.Era
 	if alias != "" {
 		n, err := s.names.CreateName(ctx, store.Name{Kind: store.NameKeyAlias, Name: aliasName(accountOf(want.Owner), alias), Owner: want.ID})

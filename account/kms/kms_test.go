@@ -7,8 +7,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/store"
@@ -74,7 +74,7 @@ func TestMaterialIsBound(t *testing.T) {
 	s, st, id := newService(t)
 	row, err := st.ReadName(ctx, store.NameKey, id)
 	require.NoError(t, err)
-	row.Name = uuid.NewString()
+	row.Name = uuid.New().String()
 	_, err = st.CreateName(ctx, row)
 	require.NoError(t, err)
 	_, err = s.Encrypt(ctx, row.Name, []byte("x"), Use{})
@@ -179,7 +179,7 @@ func TestNames(t *testing.T) {
 		require.NoError(t, err, name)
 		require.Equal(t, id, got)
 	}
-	for _, name := range []string{"", "no", "alias/", "alias/aws/s4", uuid.NewString(), "a b", "arn:"} {
+	for _, name := range []string{"", "no", "alias/", "alias/aws/s4", uuid.New().String(), "a b", "arn:"} {
 		_, err := s.Resolve(ctx, "", name)
 		requireFails(t, err, store.KindNotFound, ReasonKey)
 	}

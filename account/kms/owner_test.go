@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/account/audit"
@@ -80,7 +80,7 @@ func TestDefaultKeys(t *testing.T) {
 
 // TestKeyOfTheFirstFormat writes a key as versions did in which keys were the cluster's.
 func TestKeyOfTheFirstFormat(t *testing.T) {
-	w, id, material := newWorld(t), uuid.NewString(), [32]byte{9}
+	w, id, material := newWorld(t), uuid.New().String(), [32]byte{9}
 	own, err := hkdf.Key(sha256.New, clusterKey[:], nil, "cairn kms material v1", 32)
 	require.NoError(t, err)
 	attrs := xgcm.New([32]byte(own)).Seal([]byte{1, 1, 0, 0, 0, 0, 0, 0, 0, 0}, material[:], []byte(id+"/1"))

@@ -49,6 +49,15 @@ func TestProblemsHaveTheirOrigin(t *testing.T) {
 	}
 }
 
+// The releases accept these files, although YAML 1.2 and version 4 of the parser do not.
+func TestLenientYAMLStillLoads(t *testing.T) {
+	for text, want := range map[string]string{`dir: "/d"#comment`: "/d", `dir: "/d\'s"`: "/d's"} {
+		c, problems := Check(Source{File: write(t, text)})
+		require.NoError(t, problems.Err())
+		require.Equal(t, want, c.Dir)
+	}
+}
+
 func TestKubernetesVariablesAreIgnored(t *testing.T) {
 	_, problems := Check(Source{Env: []string{
 		"CAIRN_DIR=/d", "CAIRN_SERVICE_HOST=10.0.0.1", "CAIRN_SERVICE_PORT=9000", "CAIRN_SERVICE_PORT_S3=9000", "CAIRN_PORT=tcp://10.0.0.1:9000",

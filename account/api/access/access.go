@@ -14,8 +14,8 @@ import (
 	"net/http"
 	"sync"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/cairn-storage/cairn/account/audit"
@@ -120,7 +120,7 @@ type Reply struct {
 // [*store.Error].
 func (g *Gate) Serve(w http.ResponseWriter, r *http.Request, buffer func() []byte, answer func(*Request, error) *Reply) {
 	began := time.Now()
-	q := &Request{Request: r, ID: uuid.NewString(), Origin: iam.OriginOf(r, g.cfg.Region, clustertime.Now())}
+	q := &Request{Request: r, ID: uuid.New().String(), Origin: iam.OriginOf(r, g.cfg.Region, clustertime.Now())}
 	conn := http.NewResponseController(w)
 	err, slots, leave := g.recognize(q), g.slots, func() {}
 	guest := g.cfg.Anonymous && err == sigv4.ErrNotSigned

@@ -8,8 +8,7 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/monitor/metric"
@@ -116,7 +115,7 @@ func (c *Change) message(a *Alarm, was State) Message {
 		},
 	})
 	subject := fmt.Sprintf("%s: %+q in %s", a.StateValue, a.AlarmName, region)
-	return Message{ID: uuid.NewString(), Alarm: a.AlarmName, Subject: subject[:min(len(subject), maxSubject)], Body: body}
+	return Message{ID: uuid.New().String(), Alarm: a.AlarmName, Subject: subject[:min(len(subject), maxSubject)], Body: body}
 }
 
 func orNull(s string) any {
