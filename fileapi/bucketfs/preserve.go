@@ -2,6 +2,7 @@ package bucketfs
 
 import (
 	"context"
+	"maps"
 	"net/http"
 	"net/url"
 	"path"
@@ -99,9 +100,7 @@ func (fs *FS) readACL(ctx context.Context, key string, h http.Header) error {
 		}
 	}
 	if shared {
-		for name, values := range grants {
-			h[name] = values
-		}
+		maps.Copy(h, grants)
 	}
 	return nil
 }

@@ -29,7 +29,7 @@ func TestBestVoters(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			names := strings.Fields(c.nodes)
 			ids := func(list string) (out []uint32) {
-				for _, name := range strings.Fields(list) {
+				for name := range strings.FieldsSeq(list) {
 					out = append(out, uint32(slices.Index(names, name)+1))
 				}
 				return out

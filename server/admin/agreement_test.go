@@ -2,6 +2,7 @@ package admin_test
 
 import (
 	"flag"
+	"maps"
 	"math/rand/v2"
 	"strings"
 	"testing"
@@ -33,9 +34,7 @@ func newSnapshot(t *testing.T, w *world, env string, _ object) target {
 
 func onResource(statement object, arn string) object {
 	bound := object{"Principal": object{"AWS": "*"}, "Resource": arn}
-	for key, value := range statement {
-		bound[key] = value
-	}
+	maps.Copy(bound, statement)
 	return bound
 }
 

@@ -14,7 +14,7 @@ import (
 // evidenceOf reads lists of keys. A node is "down", "old", or its keys, with a * after the one that wraps.
 func evidenceOf(own, stored string, others ...string) *evidence {
 	e := &evidence{keys: append(strings.Fields(own), rootkey.Derived), stored: map[string]uint64{}}
-	for _, key := range strings.Fields(stored) {
+	for key := range strings.FieldsSeq(stored) {
 		e.stored[key]++
 	}
 	for i, text := range others {
@@ -22,7 +22,7 @@ func evidenceOf(own, stored string, others ...string) *evidence {
 		if text != "down" && !m.old {
 			m.keys = append(strings.Fields(strings.ReplaceAll(text, "*", "")), rootkey.Derived)
 		}
-		for _, key := range strings.Fields(text) {
+		for key := range strings.FieldsSeq(text) {
 			if name, wraps := strings.CutSuffix(key, "*"); wraps {
 				m.wrapping = name
 			}

@@ -51,7 +51,7 @@ func readSteps(t *testing.T, r release) script {
 		if len(s.words) == 0 || s.words[0] == "#" {
 			continue
 		}
-		for _, option := range strings.Fields(options) {
+		for option := range strings.FieldsSeq(options) {
 			name, value, _ := strings.Cut(option, "=")
 			s.options[name] = value
 		}

@@ -56,8 +56,8 @@ func callersIn(v reflect.Value) (n int) {
 		if v.Type() == reflect.TypeFor[machine.Caller]() {
 			return 1
 		}
-		for i := range v.NumField() {
-			n += callersIn(v.Field(i))
+		for _, field := range v.Fields() {
+			n += callersIn(field)
 		}
 	}
 	return n
