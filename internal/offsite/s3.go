@@ -166,6 +166,9 @@ func (b *Bucket) Failed(what, key string, err error) error {
 	switch {
 	case errors.As(err, &api) && api.ErrorCode() == "NoSuchBucket":
 		e.Kind, e.Hint = store.KindInvalid, "create the bucket first, or check the endpoint"
+	case api != nil && api.ErrorCode() == "ExpiredToken":
+		// The SDK goes on signing with expired credentials when it cannot refresh them.
+		e.Kind, e.Hint = store.KindDenied, "renew the temporary credentials, or check that the service that issues them is reachable"
 	case !errors.As(err, &answer):
 	case answer.HTTPStatusCode() == http.StatusNotFound:
 		e.Kind, e.Hint = store.KindNotFound, ""
