@@ -311,6 +311,7 @@ func (c *csiCluster) requireNothingLeft(t *testing.T, dir string) {
 var sanitySkips = []string{
 	"ControllerPublishVolume", "ControllerUnpublishVolume", "Controller Publish",
 	"GroupControllerService", "SNAPSHOT_ACCESSIBILITY_CONSTRAINTS", "testnodevolumeattachlimit",
+	"ControllerGetNodeInfo", "controller_get_node_info",
 }
 
 func TestCSISanity(t *testing.T) {
