@@ -52,6 +52,7 @@ func TestHelp(t *testing.T) {
 		require.Zero(t, code, path)
 		assert.Contains(t, out.String(), "Examples:\n"+c.Example)
 		assert.Regexp(t, `(?m)^ +--json `, out.String(), path)
+		assert.NotContains(t, out.String(), "[=true|false]", path)
 		assert.Empty(t, errw.String())
 
 		for _, m := range regexp.MustCompile(`cairn ([a-z][^|&)'"\n]*)`).FindAllStringSubmatch(c.Example, -1) {

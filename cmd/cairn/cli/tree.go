@@ -53,6 +53,7 @@ func applyConventions(g *global, root *cobra.Command) {
 		addSnapshotVerbs(g, c)
 	}
 	root.SetFlagErrorFunc(explainFlagError)
+	shortenBoolFlags(root)
 	for _, c := range allCommands(root) {
 		addSynonyms(c)
 		explainArgErrors(c)
