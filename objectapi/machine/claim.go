@@ -95,17 +95,20 @@ func decodeFormer(b []byte, bad *bool) (f former) {
 
 // markClaimed marks the blobs that an object which has left key may have taken along.
 func (w *wanted) markClaimed(rd store.Reader, key []byte) error {
-	newest := int64(-1)
+	// With -race, Go 1.27 miscompiles the comparison below if newest is an int64: https://go.dev/issue/81463.
+	var newest uint32
+	claimed := false
 	err := eachRow(rd, colClaim, key, nil, func(_, row []byte) (bool, error) {
 		d := newDecoder(row)
-		newest = max(newest, int64(d.u32()))
+		newest = max(newest, d.u32())
+		claimed = true
 		return false, d.finish(store.KindCorrupt, "claim row")
 	})
 	if err != nil {
 		return err
 	}
 	for blob, i := range w.at {
-		w.named[i] = int64(blob.Created()) <= newest
+		w.named[i] = claimed && blob.Created() <= newest
 	}
 	return nil
 }
