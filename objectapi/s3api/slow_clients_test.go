@@ -33,6 +33,8 @@ func TestStalledClientsHoldNobodyUp(t *testing.T) {
 	e.put(b, "fast", large)
 	require.True(t, bytes.Equal(large, e.get(b, "fast")))
 	require.Less(t, time.Since(began), memoryWait)
+	// The download's handler can return after its client has the last byte.
+	require.Eventually(t, func() bool { return e.gateway.inFlight.Load() <= 48 }, 5*time.Second, time.Millisecond)
 	require.Equal(t, int64(48), e.gateway.inFlight.Load(), "the stalled requests are still served")
 }
 
