@@ -83,7 +83,7 @@ func testRestoreRefusals(t *testing.T) {
 			break
 		}
 		require.ErrorIs(t, err, errBroken)
-		_, refusal = node.Open(cfg, node.Options{Logger: testcluster.Logger(t)})
+		_, refusal = node.Open(cfg, node.Options{Fabric: fabric.NewNetwork().Join(1), Logger: testcluster.Logger(t)})
 		require.Error(t, refusal)
 	}
 	require.ErrorContains(t, refusal, "its restore was interrupted")

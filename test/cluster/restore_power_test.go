@@ -13,6 +13,7 @@ import (
 
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/backup"
+	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/testcluster"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -52,7 +53,7 @@ func testRestoreLosesItsPower(t *testing.T) {
 
 	for i, c := range crashes {
 		require.NoError(t, os.WriteFile(identity, c.identity, 0o600))
-		_, err := node.Open(cfg, node.Options{Logger: testcluster.Logger(t), MetaFS: c.meta})
+		_, err := node.Open(cfg, node.Options{Fabric: fabric.NewNetwork().Join(1), Logger: testcluster.Logger(t), MetaFS: c.meta})
 		require.ErrorContains(t, err, "its restore was interrupted")
 		restore(c.meta)
 		if i == len(crashes)/2 || i == len(crashes)-1 { // a start takes seconds
