@@ -6,12 +6,10 @@ import (
 	"slices"
 	"strconv"
 	"text/tabwriter"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cairn-storage/cairn/client"
-	"github.com/cairn-storage/cairn/internal/retry"
 )
 
 func newMetadataCommand(g *global) *cobra.Command {
@@ -35,7 +33,8 @@ path of a directory, or the start of a range as listed.`
 	move := &cobra.Command{
 		Use: "move NAME [KEY] --to GROUP", Short: "Move the range that has a key to another group",
 		Long: `Move a range while clients use it, and wait until it has arrived. Without KEY it is the
-first range. The move goes on if this command is interrupted.`,
+first range. A move that would pause the range for too long is aborted; the command
+makes up to five attempts. The current one goes on if the command is interrupted.`,
 		Example: "  cairn metadata move photos 2026/ --to 2", Args: cobra.RangeArgs(1, 2),
 		RunE: run(func(ctx context.Context, api *client.Client, req client.RangeRequest) (*client.RangeList, error) {
 			req.Group = to
@@ -68,32 +67,6 @@ the directories of the top two levels that each range holds.`,
 		}),
 	}, move)
 	return c
-}
-
-// moveRange begins a move and waits for its end.
-func (g *global) moveRange(ctx context.Context, api *client.Client, req client.RangeRequest) (*client.RangeList, error) {
-	const tellEvery = 5 * time.Second
-	list, err := api.MoveRange(ctx, req)
-	if err == nil {
-		req.Key = list.Key
-	}
-	pause := retry.Exponential(20*time.Millisecond, time.Second)
-	for began, told := time.Now(), time.Now(); err == nil; list, err = api.Ranges(ctx, req.Name) {
-		i := slices.IndexFunc(list.Ranges, func(r client.Range) bool { return r.End == "" || req.Key < r.End })
-		switch {
-		case i >= 0 && list.Ranges[i].Group == req.Group:
-			return list, nil
-		case i < 0 || list.Ranges[i].MovingTo != req.Group:
-			return nil, fmt.Errorf("the move was aborted and the range is unchanged; the log of its group's leader says why, and `cairn status` whether group %d is healthy", req.Group)
-		case time.Since(told) > tellEvery:
-			told = time.Now()
-			fmt.Fprintf(g.err, "moving %s to group %d, for %v so far\n", rangeSize(list.Ranges[i]), req.Group, told.Sub(began).Round(time.Second))
-		}
-		if err := pause.Wait(ctx); err != nil {
-			return nil, err
-		}
-	}
-	return nil, err
 }
 
 func rangeSize(r client.Range) string {
