@@ -15,8 +15,9 @@ import (
 
 const (
 	// A task's number is its node's, followed by counterBits of a counter that begins at random in each process.
-	counterBits = 40
-	// maxTaskNode is the highest node that is asked. Released nodes use random numbers, which are mostly above it.
+	counterBits = 32
+	// maxTaskNode is the highest node of a generation that is asked, counted from the generation's start.
+	// Released nodes give their tasks random numbers, which are mostly above it.
 	maxTaskNode = 1<<16 - 1
 	// taskTimeout is how long a node gets to say whether it runs a task.
 	taskTimeout = time.Second
@@ -57,13 +58,13 @@ func (t *Tasks) End(task uint64) {
 
 // State implements [store.Tasks]. A host that refuses connections has no process that could run the task.
 func (t *Tasks) State(ctx context.Context, task uint64) store.TaskState {
-	node := placement.NodeID(task >> counterBits)
-	if node > maxTaskNode {
+	node := task >> counterBits
+	if node-store.EraOf(node).First() > maxTaskNode {
 		return store.TaskRunning
 	}
 	ctx, cancel := context.WithTimeout(ctx, taskTimeout)
 	defer cancel()
-	reply, err := rpc.MetaTaskState.Call(ctx, t.fabric, node, &pb.MetaTask{Task: task})
+	reply, err := rpc.MetaTaskState.Call(ctx, t.fabric, placement.NodeID(node), &pb.MetaTask{Task: task})
 	switch {
 	case reply.GetEnded(), store.ReasonOf(err) == store.ReasonRefused:
 		return store.TaskEnded

@@ -43,3 +43,22 @@ func TestOnlyEvidenceEndsATask(t *testing.T) {
 		require.Equal(t, store.TaskEnded, asker.State(ctx, running), "another process runs")
 	})
 }
+
+func TestTasksOfNodesThatJoinedAfterARecovery(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		network := fabric.NewNetwork()
+		first := network.Join(1)
+		defer first.Close()
+		asker := NewTasks(first)
+		for _, era := range []store.Era{1, 255} {
+			joined := network.Join(placement.NodeID(era.First() + 1))
+			defer joined.Close()
+			owner := NewTasks(joined)
+
+			task := owner.Begin()
+			require.Equal(t, store.TaskRunning, asker.State(t.Context(), task))
+			owner.End(task)
+			require.Equal(t, store.TaskEnded, asker.State(t.Context(), task))
+		}
+	})
+}
