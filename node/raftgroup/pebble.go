@@ -60,7 +60,7 @@ func (h *Host) dbOptions() *pebble.Options {
 		FS:                          h.guard,
 		CacheSize:                   cacheSize,
 		DisableWAL:                  true,
-		FormatMajorVersion:          pebble.FormatNewest,
+		FormatMajorVersion:          pebble.FormatValueSeparation, // a newer format would prevent a rollback
 		MemTableSize:                memTableSize,
 		MemTableStopWritesThreshold: maxMemTables,
 		L0CompactionThreshold:       4,

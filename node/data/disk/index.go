@@ -42,7 +42,7 @@ func openIndexWith(tables *pebble.FileCache, fs vfs.FS, dir string, create bool)
 		FS:                 files,
 		FileCache:          tables,
 		Cache:              cache,
-		FormatMajorVersion: pebble.FormatNewest,
+		FormatMajorVersion: pebble.FormatValueSeparation, // a newer format would prevent a rollback
 		MemTableSize:       4 << 20,
 		ErrorIfNotExists:   !create,
 		ErrorIfExists:      create,
