@@ -17,8 +17,16 @@ import (
 )
 
 // Load is [config.LoadDefaultConfig] whose roles are assumed at the address for all services,
-// unless the settings have one for STS.
+// unless the settings have one for STS. If credentials expire and cannot be renewed, calls fail with the reason.
 func Load(ctx context.Context, options ...func(*config.LoadOptions) error) (aws.Config, error) {
+	cfg, err := loadWithEndpoint(ctx, options)
+	if cache, ok := cfg.Credentials.(*aws.CredentialsCache); ok {
+		cfg.Credentials = unexpired{cache}
+	}
+	return cfg, err
+}
+
+func loadWithEndpoint(ctx context.Context, options []func(*config.LoadOptions) error) (aws.Config, error) {
 	cfg, err := config.LoadDefaultConfig(ctx, options...)
 	if err != nil || cfg.BaseEndpoint == nil {
 		return cfg, err

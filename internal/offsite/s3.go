@@ -167,8 +167,9 @@ func (b *Bucket) Failed(what, key string, err error) error {
 	case errors.As(err, &api) && api.ErrorCode() == "NoSuchBucket":
 		e.Kind, e.Hint = store.KindInvalid, "create the bucket first, or check the endpoint"
 	case api != nil && api.ErrorCode() == "ExpiredToken":
-		// The SDK goes on signing with expired credentials when it cannot refresh them.
-		e.Kind, e.Hint = store.KindDenied, "renew the temporary credentials, or check that the service that issues them is reachable"
+		e.Kind, e.Hint = store.KindDenied, "renew the temporary credentials"
+	case api != nil && api.ErrorCode() == "BadRequest": // the response to a HEAD request has no body that says why
+		e.Kind, e.Hint = store.KindInvalid, "check the endpoint and the region, or renew the temporary credentials"
 	case !errors.As(err, &answer):
 	case answer.HTTPStatusCode() == http.StatusNotFound:
 		e.Kind, e.Hint = store.KindNotFound, ""

@@ -1,10 +1,15 @@
 package offsite
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/stretchr/testify/require"
@@ -19,11 +24,59 @@ func TestExpiredCredentialsAreNamed(t *testing.T) {
 	}))
 	defer server.Close()
 	client := s3.New(s3.Options{BaseEndpoint: &server.URL, Region: "us-east-1", UsePathStyle: true})
+	bucket := NewBucket(client, "backups")
 
-	_, err := NewBucket(client, "backups").Get(t.Context(), "key", nil)
+	_, err := bucket.Get(t.Context(), "key", nil)
 
 	var failure *store.Error
 	require.ErrorAs(t, err, &failure)
 	require.Equal(t, store.KindDenied, failure.Kind)
 	require.Contains(t, failure.Hint, "renew the temporary credentials")
+
+	_, err = client.HeadObject(t.Context(), &s3.HeadObjectInput{Bucket: new("backups"), Key: new("key")})
+
+	require.ErrorAs(t, bucket.Failed("find", "key", err), &failure)
+	require.Contains(t, failure.Hint, "renew the temporary credentials")
+}
+
+func TestOutageOfTheIssuerIsNotADenial(t *testing.T) {
+	const credentials = `<AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials>
+		<AccessKeyId>key</AccessKeyId><SecretAccessKey>secret</SecretAccessKey><SessionToken>%[1]s</SessionToken>
+		<Expiration>%[1]s</Expiration></Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>`
+	past, future := time.Now().Add(-time.Hour).Format(time.RFC3339), time.Now().Add(time.Hour).Format(time.RFC3339)
+	var issued atomic.Value // the expiry of new credentials; empty during the outage
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case r.Method == http.MethodPost && issued.Load() == "":
+			w.WriteHeader(http.StatusNotImplemented) // the SDK does not retry this one
+		case r.Method == http.MethodPost:
+			fmt.Fprintf(w, credentials, issued.Load())
+		case r.Header.Get("X-Amz-Security-Token") != future:
+			w.WriteHeader(http.StatusBadRequest)
+			_, _ = io.WriteString(w, "<Error><Code>ExpiredToken</Code></Error>")
+		}
+	}))
+	defer server.Close()
+	token := filepath.Join(t.TempDir(), "token")
+	require.NoError(t, os.WriteFile(token, []byte("token"), 0o600))
+	for name, value := range map[string]string{
+		"AWS_ENDPOINT_URL": server.URL, "AWS_REGION": "us-east-1", "AWS_EC2_METADATA_DISABLED": "true",
+		"AWS_ROLE_ARN": "arn:aws:iam::123456789012:role/backup", "AWS_WEB_IDENTITY_TOKEN_FILE": token,
+		"AWS_CONFIG_FILE": os.DevNull, "AWS_SHARED_CREDENTIALS_FILE": os.DevNull, "AWS_ACCESS_KEY_ID": "", "AWS_PROFILE": "",
+	} {
+		t.Setenv(name, value)
+	}
+	issued.Store(past)
+	client, err := NewClient(t.Context(), server.URL)
+	require.NoError(t, err)
+	bucket := NewBucket(client, "backups")
+
+	issued.Store("")
+	_, err = bucket.Get(t.Context(), "key", nil)
+	require.Equal(t, store.KindUnavailable, store.KindOf(err), err)
+	require.ErrorContains(t, err, "STS")
+
+	issued.Store(future)
+	_, err = bucket.Get(t.Context(), "key", nil)
+	require.NoError(t, err, "the first call after the outage")
 }
