@@ -147,7 +147,7 @@ func (ch *change) beginMove(all []*pb.RangeRow, r *pb.RangeRow, to uint32) error
 		return err
 	case !exists || to == uint32(Group):
 		return rejectChange(store.KindNotFound, "`cairn status` lists the groups", "there is no metadata group %d", to)
-	case to == r.Group:
+	case to == r.Group && r.To == 0:
 		return rejectChange(store.KindInvalid, "", "the range is in group %d already", to)
 	case to == r.To:
 		return nil
