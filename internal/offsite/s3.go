@@ -163,7 +163,12 @@ func (b *Bucket) Failed(what, key string, err error) error {
 	}
 	var api smithy.APIError
 	var answer interface{ HTTPStatusCode() int }
+	var issuer *awsconfig.IssuerError
 	switch {
+	case errors.As(err, &issuer) && (issuer.Status == http.StatusBadRequest || issuer.Status == http.StatusForbidden):
+		e.Kind, e.Hint = store.KindDenied, "test the credentials with `aws sts get-caller-identity`"
+	case issuer != nil:
+		e.Hint = "run the command again when the service that issues the credentials is reachable"
 	case errors.As(err, &api) && api.ErrorCode() == "NoSuchBucket":
 		e.Kind, e.Hint = store.KindInvalid, "create the bucket first, or check the endpoint"
 	case api != nil && api.ErrorCode() == "ExpiredToken":

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/smithy-go"
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/store"
@@ -39,16 +40,17 @@ func TestExpiredCredentialsAreNamed(t *testing.T) {
 	require.Contains(t, failure.Hint, "renew the temporary credentials")
 }
 
-func TestOutageOfTheIssuerIsNotADenial(t *testing.T) {
+func TestFailuresOfTheIssuerAreNotTheStores(t *testing.T) {
 	const credentials = `<AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials>
 		<AccessKeyId>key</AccessKeyId><SecretAccessKey>secret</SecretAccessKey><SessionToken>%[1]s</SessionToken>
 		<Expiration>%[1]s</Expiration></Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>`
 	past, future := time.Now().Add(-time.Hour).Format(time.RFC3339), time.Now().Add(time.Hour).Format(time.RFC3339)
-	var issued atomic.Value // the expiry of new credentials; empty during the outage
+	var issued atomic.Value // the expiry of new credentials
+	var failure atomic.Int32
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
-		case r.Method == http.MethodPost && issued.Load() == "":
-			w.WriteHeader(http.StatusNotImplemented) // the SDK does not retry this one
+		case r.Method == http.MethodPost && failure.Load() != 0:
+			w.WriteHeader(int(failure.Load()))
 		case r.Method == http.MethodPost:
 			fmt.Fprintf(w, credentials, issued.Load())
 		case r.Header.Get("X-Amz-Security-Token") != future:
@@ -71,11 +73,16 @@ func TestOutageOfTheIssuerIsNotADenial(t *testing.T) {
 	require.NoError(t, err)
 	bucket := NewBucket(client, "backups")
 
-	issued.Store("")
-	_, err = bucket.Get(t.Context(), "key", nil)
-	require.Equal(t, store.KindUnavailable, store.KindOf(err), err)
-	require.ErrorContains(t, err, "STS")
+	for status, want := range map[int32]store.ErrKind{http.StatusNotFound: store.KindUnavailable, http.StatusForbidden: store.KindDenied} {
+		failure.Store(status)
+		_, err = bucket.Get(t.Context(), "key", nil)
+		require.Equal(t, want, store.KindOf(err), err)
+		require.ErrorContains(t, err, "STS")
+		require.NotErrorAs(t, err, new(smithy.APIError))
+		require.Error(t, bucket.Delete(t.Context(), "key"))
+	}
 
+	failure.Store(0)
 	issued.Store(future)
 	_, err = bucket.Get(t.Context(), "key", nil)
 	require.NoError(t, err, "the first call after the outage")

@@ -119,7 +119,11 @@ func Load(ctx context.Context, profile, region string) (aws.Credentials, error) 
 	if err != nil {
 		return aws.Credentials{}, err
 	}
-	return cfg.Credentials.Retrieve(ctx)
+	creds, err := cfg.Credentials.Retrieve(ctx)
+	if issuer, ok := errors.AsType[*awsconfig.IssuerError](err); ok {
+		err = issuer.Err // callers tell a refusal from an outage by the response
+	}
+	return creds, err
 }
 
 // notToAWS keeps a token from being sent to Amazon, as it is where no address is set.
