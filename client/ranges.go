@@ -51,6 +51,12 @@ type RangeList struct {
 	Key string `json:"key,omitempty"`
 }
 
+// HiddenKey replaces the non-empty bounds of a range for a caller who may not list the names in it.
+const HiddenKey = "(hidden)"
+
+// BoundsHidden reports whether a bound is [HiddenKey], which must not be compared with keys.
+func (r Range) BoundsHidden() bool { return r.Start == HiddenKey || r.End == HiddenKey }
+
 // DirectorySummary returns the first few of [Range.Directories] on one line.
 func (r Range) DirectorySummary() string {
 	const most = 4

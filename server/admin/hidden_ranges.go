@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/objectapi/authz"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -63,7 +64,7 @@ func (c *check) listable(kind store.Kind, owner string) bool {
 // hideBounds takes the keys and directories out of a range if the caller may not list them.
 func (c *check) hideBounds(kind store.Kind, x *client.Range) {
 	hasNames := x.Start != "" || x.End != "" || len(x.Directories) > 0
-	if c.who != nil && hasNames && !c.maySeeNames(kind, x.Name) {
+	if hasNames && c.askForNames(kind, x.Name) != nil {
 		x.Start = hideKey(x.Start)
 		x.End = hideKey(x.End)
 		x.Directories = nil
@@ -75,18 +76,27 @@ func hideKey(key string) string {
 	if key == "" {
 		return ""
 	}
-	return "(hidden)"
+	return client.HiddenKey
 }
 
-// maySeeNames reports whether the caller may list the objects or directories in a namespace.
-func (c *check) maySeeNames(kind store.Kind, name string) bool {
+// askForNames returns nil if the caller may list the objects or directories in a namespace.
+func (c *check) askForNames(kind store.Kind, name string) error {
+	if c.who == nil {
+		return nil
+	}
 	switch kind {
 	case store.KindObject:
 		b, err := c.bucket(name)
-		return err == nil && c.mayOnBucket(b, "s3:ListBucket")
+		if err != nil {
+			return err
+		}
+		return c.decideS3(authz.Question{Bucket: b, Action: "s3:ListBucket"}, c.decide)
 	case store.KindFile:
 		f, err := c.files.named(c.ctx, strings.TrimPrefix(name, rangePrefixes[kind]))
-		return err == nil && c.askEFS(f, "", efs+"ClientMount", efs+"ClientRootAccess") == nil
+		if err != nil {
+			return err
+		}
+		return c.askEFS(f, "", efs+"ClientMount", efs+"ClientRootAccess")
 	}
-	return true
+	return nil
 }

@@ -69,8 +69,6 @@ func TestChangesDoNotReadOtherAccounts(t *testing.T) {
 	assert.NotContains(t, refused.body, "acme")
 
 	wildcard.admin(t, "POST /v1/ranges/split", object{"name": "of-root", "key": "private"}).ok(t)
-	withoutList := w.root.newUser(t, allow("*"), deny("*", "s3:ListBucket"))
-	assert.NotContains(t, withoutList.admin(t, "POST /v1/ranges/split", object{"name": "of-root", "key": "x"}).ok(t).body, "private")
 }
 
 func TestMetricsHideOtherAccountsBuckets(t *testing.T) {

@@ -101,8 +101,13 @@ func (h rangeHandler) changeRange(r *http.Request, n *node.Node, req client.Rang
 		return nil, err
 	}
 	c := recordingOf(r).check
-	if c.blindTo(n.Root().View().Namespaces()[ns].Owner) { // a range is named by the keys in it
+	entry := n.Root().View().Namespaces()[ns]
+	if c.blindTo(entry.Owner) { // a range is named by the keys in it
 		return nil, otherAccounts("the ranges belong to another account")
+	}
+	// The result of a change tells on which side of a bound its key is, and whether a path exists.
+	if err := c.askForNames(ns.Kind(), namespaceName(ns, entry)); err != nil {
+		return nil, err
 	}
 	change := ranges.Cluster.Split
 	switch path.Base(r.URL.Path) {
@@ -127,8 +132,5 @@ func (h rangeHandler) changeRange(r *http.Request, n *node.Node, req client.Rang
 	}
 	list := describeRanges(r.Context(), n, ns)
 	list.Key = showKey(ns, keys[0])
-	for i := range list.Ranges {
-		c.hideBounds(ns.Kind(), &list.Ranges[i])
-	}
 	return list, nil
 }

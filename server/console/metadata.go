@@ -53,9 +53,9 @@ func (v *visit) showRanges() (any, error) {
 	table := ui.NewTable("No ranges yet. Each bucket, volume and filesystem starts with one.", "Of", "From key", "Group", ">Size", ">Writes", "")
 	shown, next := paginate(v, list.Ranges)
 	for _, r := range shown {
+		move := buttons(r.Name+" "+r.Start, link("Move", href("/operations/metadata/move", "name", r.Name, "key", r.Start)))
 		table.Add(r.Name, rangeStart(r), fmt.Sprint(r.Group)+when(r.MovingTo != 0, fmt.Sprint(", moving to ", r.MovingTo)),
-			when(r.Measured, ui.Bytes(r.Bytes)), when(r.Measured, ui.Rate(r.Writes)),
-			buttons(r.Name+" "+r.Start, link("Move", href("/operations/metadata/move", "name", r.Name, "key", r.Start))))
+			when(r.Measured, ui.Bytes(r.Bytes)), when(r.Measured, ui.Rate(r.Writes)), when(!r.BoundsHidden(), move))
 	}
 	return []any{filter, table, next}, nil
 }

@@ -33,8 +33,8 @@ path of a directory, or the start of a range as listed.`
 	move := &cobra.Command{
 		Use: "move NAME [KEY] --to GROUP", Short: "Move the range that has a key to another group",
 		Long: `Move a range while clients use it, and wait until it has arrived. Without KEY it is the
-first range. A move that would pause the range for too long is aborted; the command
-makes up to five attempts. The current one goes on if the command is interrupted.`,
+first range. If the cluster aborts the move, as under heavy load, the command tries
+again, up to five attempts. The current one goes on if the command is interrupted.`,
 		Example: "  cairn metadata move photos 2026/ --to 2", Args: cobra.RangeArgs(1, 2),
 		RunE: run(func(ctx context.Context, api *client.Client, req client.RangeRequest) (*client.RangeList, error) {
 			req.Group = to

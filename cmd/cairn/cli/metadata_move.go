@@ -41,12 +41,16 @@ func (g *global) attemptMove(ctx context.Context, api *client.Client, req client
 	if err != nil {
 		return nil, err
 	}
+	reply := list
 	key := list.Key
 	source := rangeWith(list, key).Group
 	pause := retry.Exponential(20*time.Millisecond, time.Second)
 	for began, told := time.Now(), time.Now(); err == nil; list, err = api.Ranges(ctx, req.Name) {
 		r := rangeWith(list, key)
 		switch {
+		case r.BoundsHidden() && list != reply:
+			// A policy has changed or could not be read. The reply to the request has the bounds, or says why not.
+			return g.attemptMove(ctx, api, req)
 		case r.Group == req.Group:
 			return list, nil
 		case r.Group == source && r.MovingTo == 0:

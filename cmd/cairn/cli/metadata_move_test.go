@@ -24,6 +24,7 @@ func TestMoveIsRetriedAfterAnAbort(t *testing.T) {
 		"at once":         {[]client.Range{arrived}, 0, "^$"},
 		"second attempt":  {[]client.Range{aborted, arrived}, 0, "attempt 2 of 5\n$"},
 		"never":           {[]client.Range{aborted, aborted, aborted, aborted, aborted}, 1, "the range is unchanged"},
+		"hidden bounds":   {[]client.Range{{Start: client.HiddenKey, Group: 2}, arrived}, 0, "^$"},
 		"redirected":      {[]client.Range{{Group: 1, MovingTo: 3}}, 1, "another change"},
 		"moved elsewhere": {[]client.Range{{Group: 3}}, 1, "another change"},
 	} {
