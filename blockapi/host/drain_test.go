@@ -51,11 +51,10 @@ func TestJournalLeavesDrainingHolders(t *testing.T) {
 func TestJournalDoesNotLeaveForASingleHolder(t *testing.T) {
 	inBubble(t, gp3, func(t *testing.T, w *world, id catalog.VolumeID, _ [3]*process) {
 		present := holdersOf(t, w, id)[:3]
-		w.journals.Drain(present[0])
 		down := slices.DeleteFunc(w.journals.Holders(), func(h uint32) bool { return slices.Contains(present[:2], h) })
-		for _, h := range down {
-			w.journals.Kill(h)
-		}
+		// While any of them is up, the log may rightly leave for two holders.
+		w.journals.Kill(down...)
+		w.journals.Drain(present[0])
 		time.Sleep(time.Minute)
 		require.Contains(t, holdersOf(t, w, id), present[0])
 		for _, h := range down {

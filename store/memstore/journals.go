@@ -93,12 +93,14 @@ func (j *Journals) SetFaults(f func(holder uint32, call string) JournalFault) {
 	j.faults = f
 }
 
-// Kill ends a holder's process, as kill -9 does: calls fail until Start, and all
-// that was appended is there then.
-func (j *Journals) Kill(holder uint32) {
+// Kill ends the processes of holders at the same instant, as kill -9 does: calls fail
+// until Start, and all that was appended is there then.
+func (j *Journals) Kill(holders ...uint32) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.holders[holder].killLocked()
+	for _, id := range holders {
+		j.holders[id].killLocked()
+	}
 }
 
 func (h *holder) killLocked() {
