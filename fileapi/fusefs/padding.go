@@ -111,7 +111,7 @@ const (
 	readAnswer  readOutcome = iota
 	readAgain               // this host has extended the file meanwhile
 	readRestart             // a pause intervened
-	readFail                // it reads ahead, and the kernel is to ask again page by page
+	readFail                // the kernel repeats a read-ahead page by page, and gives a program EINTR otherwise
 )
 
 // filled is called before a read into the page cache is answered with n bytes. If the file ends before
@@ -192,6 +192,8 @@ func (p *pages) lowerForRead(f *cachedFile, in *fuse.ReadIn, end uint64, began t
 	defer f.lowering.Unlock()
 	l := &lowering{file: f, fd: fd, reading: true, size: func() (uint64, bool) { return end, f.stillEndsAt(end, began) }}
 	done := p.lower(l)
+	// The write that keeps the size up waits for this read. A mapping would get SIGBUS from an error.
+	fail := l.failed && !p.mayBeMapped(f)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if l.rounded && f.truncated <= began.event {
@@ -200,6 +202,9 @@ func (p *pages) lowerForRead(f *cachedFile, in *fuse.ReadIn, end uint64, began t
 	}
 	if !done {
 		return readRestart
+	}
+	if fail {
+		return readFail
 	}
 	return readAnswer
 }

@@ -39,6 +39,7 @@ type lowering struct {
 	size    func() (size uint64, valid bool)
 	reading bool // the caller is a read, and has the last page locked
 	rounded bool // the kernel got the start of that page instead; under pages.mu
+	failed  bool // the kernel discarded every answer, as it does while a write extends the file
 }
 
 // shrink is one system call for a [lowering].
@@ -51,7 +52,11 @@ type shrink struct {
 
 // lower makes the kernel's size of a file no larger than wanted. The result is false if a pause intervened.
 func (p *pages) lower(l *lowering) bool {
-	for try := 0; try < maxShrinks && p.tooLarge(l); try++ {
+	for try := 0; p.tooLarge(l); try++ {
+		if try == maxShrinks {
+			l.failed = true
+			break
+		}
 		if try > 0 {
 			time.Sleep(pollStep << try)
 		}
