@@ -192,8 +192,8 @@ func (p *pages) lowerForRead(f *cachedFile, in *fuse.ReadIn, end uint64, began t
 	defer f.lowering.Unlock()
 	l := &lowering{file: f, fd: fd, reading: true, size: func() (uint64, bool) { return end, f.stillEndsAt(end, began) }}
 	done := p.lower(l)
-	// The write that keeps the size up waits for this read. A mapping would get SIGBUS from an error.
-	fail := l.failed && !p.mayBeMapped(f)
+	// The call that keeps the size up may wait for this read. A page fault would get SIGBUS from an error.
+	fail := l.failed && !p.mayBeMapped(f, in.Pid)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if l.rounded && f.truncated <= began.event {

@@ -10,7 +10,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -122,46 +121,6 @@ func truncateAfterRead(t *testing.T, flags int) {
 		require.Equal(t, size, n)
 		require.Equal(t, text[:size], got[:n])
 	}
-}
-
-// The kernel takes no size while a write that extends the file waits for the read's page.
-func TestTruncationWhileAnExtendingWriteWaitsForARead(t *testing.T) {
-	fs := newEngines(t, 2)
-	there := filepath.Join(mounted(t, fs[1]), "log")
-	text := bytes.Repeat([]byte("x"), 2000)
-	require.NoError(t, os.WriteFile(there, text, 0o600))
-	var fetches atomic.Int64
-	fetching, proceed := make(chan struct{}), make(chan struct{})
-	here := filepath.Join(mounted(t, beforeRead{fs[0], func() {
-		if fetches.Add(1) == 1 {
-			close(fetching)
-			<-proceed
-		}
-	}}), "log")
-	r, w := openFile(t, here, os.O_RDONLY), openFile(t, here, os.O_WRONLY)
-	var all sync.WaitGroup
-	all.Go(func() {
-		got := make([]byte, len(text))
-		n, err := r.Read(got) // it repeats the call after EINTR
-		assert.NoError(t, err)
-		if fetches.Load() == 1 { // a later one may have found the hole that the write leaves
-			assert.Equal(t, 100, n, "bytes read, with %d zeros", bytes.Count(got[:n], []byte{0}))
-		}
-	})
-	<-fetching
-	var writer atomic.Uint32
-	all.Go(func() {
-		runtime.LockOSThread()
-		defer runtime.UnlockOSThread()
-		writer.Store(uint32(unix.Gettid()))
-		_, err := w.WriteAt([]byte("x"), int64(len(text)))
-		assert.NoError(t, err)
-	})
-	assert.Eventually(t, func() bool { return threadState(writer.Load()) == stateBlocked }, time.Minute, time.Millisecond)
-	assert.NoError(t, os.Truncate(there, 100))
-	close(proceed)
-	all.Wait()
-	require.Equal(t, string(text[:100])+string(make([]byte, 1900))+"x", readFile(t, here))
 }
 
 // As with `> file`.

@@ -1,0 +1,104 @@
+package fusefs
+
+import (
+	"bytes"
+	"context"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"golang.org/x/sys/unix"
+
+	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/fileapi/mount"
+)
+
+// measuredReads is a mount that keeps the length of its latest read.
+type measuredReads struct {
+	beforeRead
+	length *atomic.Int64
+}
+
+type measuredFile struct {
+	mount.File
+	length *atomic.Int64
+}
+
+func (m measuredReads) Open(ctx context.Context, who *machine.Caller, n machine.Ino, flags uint32) (mount.File, error) {
+	f, err := m.beforeRead.Open(ctx, who, n, flags)
+	return measuredFile{f, m.length}, err
+}
+
+func (f measuredFile) Read(ctx context.Context, p []byte, off int64) (int, error) {
+	n, err := f.File.Read(ctx, p, off)
+	f.length.Store(int64(n))
+	return n, err
+}
+
+// besideExtendingWrite runs read on a file of 2000 bytes. While the page is fetched, a write at the end
+// begins to wait for it, and another host truncates the file to 100 bytes. The kernel takes no size then.
+func besideExtendingWrite(t *testing.T, read func(f *os.File, fetched *atomic.Int64)) {
+	fs := newEngines(t, 2)
+	there := filepath.Join(mounted(t, fs[1]), "log")
+	text := strings.Repeat("x", 2000)
+	require.NoError(t, os.WriteFile(there, []byte(text), 0o600))
+	var fetched atomic.Int64
+	fetching, proceed := make(chan struct{}), make(chan struct{})
+	hold := sync.OnceFunc(func() {
+		close(fetching)
+		<-proceed
+	})
+	here := filepath.Join(mounted(t, measuredReads{beforeRead{fs[0], hold}, &fetched}), "log")
+	r, w := openFile(t, here, os.O_RDONLY), openFile(t, here, os.O_WRONLY)
+	var all sync.WaitGroup
+	all.Go(func() { read(r, &fetched) })
+	<-fetching
+	var writer atomic.Uint32
+	all.Go(func() {
+		runtime.LockOSThread()
+		defer runtime.UnlockOSThread()
+		writer.Store(uint32(unix.Gettid()))
+		_, err := w.WriteAt([]byte("x"), int64(len(text)))
+		assert.NoError(t, err)
+	})
+	assert.Eventually(t, func() bool { return threadState(writer.Load()) == stateBlocked }, time.Minute, time.Millisecond)
+	assert.NoError(t, os.Truncate(there, 100))
+	close(proceed)
+	all.Wait()
+	require.Equal(t, text[:100]+string(make([]byte, 1900))+"x", readFile(t, here))
+}
+
+func TestReadBesideAnExtendingWriteGetsNoPadding(t *testing.T) {
+	besideExtendingWrite(t, func(f *os.File, fetched *atomic.Int64) {
+		got := make([]byte, 2000)
+		n, err := f.Read(got) // it repeats the call after EINTR
+		assert.NoError(t, err)
+		assert.Equal(t, 100, bytes.Count(got[:n], []byte("x")))
+		assert.LessOrEqual(t, int64(n), fetched.Load(), "the program got more than the mount read")
+	})
+}
+
+func TestPageFaultBesideAnExtendingWriteSucceeds(t *testing.T) {
+	sink := openFile(t, filepath.Join(t.TempDir(), "sink"), os.O_WRONLY|os.O_CREATE)
+	besideExtendingWrite(t, func(f *os.File, _ *atomic.Int64) {
+		page, err := unix.Mmap(int(f.Fd()), 0, 100, unix.PROT_READ, unix.MAP_SHARED)
+		assert.NoError(t, err)
+		_, err = sink.Write(page) // a fault in Go code could stop the server
+		assert.NoError(t, err)
+		assert.NoError(t, unix.Munmap(page))
+	})
+}
+
+func TestHiddenThreadMayHaveAMapping(t *testing.T) {
+	p := &pages{device: func() uint64 { return 0 }}
+	f := &cachedFile{ino: 7}
+	require.False(t, p.mayBeMapped(f, uint32(os.Getpid())))
+	require.True(t, p.mayBeMapped(f, 0))
+}
