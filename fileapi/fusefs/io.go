@@ -54,6 +54,9 @@ func (b *bridge) Write(cancel <-chan struct{}, in *fuse.WriteIn, p []byte) (uint
 	} else {
 		b.pages.writer(h.ino, in.Pid)
 	}
+	if direct && off < 0 && !b.writeBeforeAppend(h.ino) {
+		return 0, statusRestart
+	}
 	size := len(p)
 	mapped := in.WriteFlags&fuse.WRITE_CACHE != 0
 	if mapped {

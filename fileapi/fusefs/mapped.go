@@ -44,6 +44,19 @@ func (b *bridge) writeMapped(h *fuse.InHeader, cancel <-chan struct{}, before fu
 	return status
 }
 
+// writeBeforeAppend makes the kernel write a file's changed pages. After another host's truncation an
+// append can land inside one, and its old bytes would replace the appended ones. The result is false if a
+// pause intervened.
+func (b *bridge) writeBeforeAppend(n machine.Ino) bool {
+	p := &b.pages
+	p.mu.Lock()
+	f := p.fileLocked(n)
+	clean := p.shared == nil || len(f.mappers) == 0 || f.unused
+	f.confirmed = confirmedSize{}
+	p.mu.Unlock()
+	return clean || b.kernel.writePages(b.node(n))
+}
+
 // mayMap notes a thread whose open file allows a mapping to change it.
 func (p *pages) mayMap(n machine.Ino, thread uint32) {
 	p.mu.Lock()
