@@ -3,6 +3,7 @@ package fusefs
 import (
 	"bytes"
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -101,4 +102,75 @@ func TestHiddenThreadMayHaveAMapping(t *testing.T) {
 	f := &cachedFile{ino: 7}
 	require.False(t, p.mayBeMapped(f, uint32(os.Getpid())))
 	require.True(t, p.mayBeMapped(f, 0))
+}
+
+// afterWrite is a mount that calls a function before it answers a write, which is committed by then.
+type afterWrite struct {
+	beforeRead
+	hook func()
+}
+
+type committedFile struct {
+	mount.File
+	hook func()
+}
+
+func (a afterWrite) Open(ctx context.Context, who *machine.Caller, n machine.Ino, flags uint32) (mount.File, error) {
+	f, err := a.beforeRead.Open(ctx, who, n, flags)
+	return committedFile{f, a.hook}, err
+}
+
+func (f committedFile) Write(ctx context.Context, p []byte, off int64) (int, error) {
+	defer f.hook()
+	n, err := f.File.Write(ctx, p, off)
+	return n, errors.Join(err, f.Sync(ctx))
+}
+
+// Some kernels lock a write's page again after the answer, and raise the size only then. That would uncover
+// the padding of a short read.
+func TestShortReadYieldsToAnAnsweredWrite(t *testing.T) {
+	fs := newEngines(t, 2)
+	there := filepath.Join(mounted(t, fs[1]), "log")
+	text := bytes.Repeat([]byte("x"), os.Getpagesize())
+	require.NoError(t, os.WriteFile(there, text[:100], 0o600))
+	var writer atomic.Uint32
+	var returned, waited atomic.Bool
+	waits := func() bool {
+		page, _ := waitsForPage(writer.Load())
+		return page && !returned.Load()
+	}
+	written, fetching := make(chan struct{}), make(chan struct{})
+	first := sync.OnceFunc(func() {
+		close(fetching)
+		assert.Eventually(t, func() bool { return returned.Load() || waits() }, time.Minute, time.Millisecond)
+	})
+	fetch := func() {
+		first()
+		waited.Store(waits())
+	}
+	here := filepath.Join(mounted(t, afterWrite{beforeRead{fs[0], fetch}, func() {
+		close(written)
+		select {
+		case <-fetching:
+		case <-time.After(time.Second): // the kernel keeps the page, or its lock
+		}
+	}}), "log")
+	r, w := openFile(t, here, os.O_RDONLY), openFile(t, here, os.O_WRONLY)
+	var all sync.WaitGroup
+	defer all.Wait()
+	all.Go(func() {
+		runtime.LockOSThread()
+		defer runtime.UnlockOSThread()
+		writer.Store(uint32(unix.Gettid()))
+		_, err := w.WriteAt(text, 0)
+		returned.Store(true)
+		assert.NoError(t, err)
+	})
+	<-written
+	require.NoError(t, os.Truncate(there, 100))
+	got := make([]byte, len(text))
+	n, err := r.Read(got)
+	require.NoError(t, err)
+	require.Equal(t, text[:100], got[:n])
+	require.False(t, waited.Load(), "the page was filled while the write waited for it")
 }

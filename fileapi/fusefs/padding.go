@@ -180,8 +180,8 @@ func (p *pages) awaitResizesLocked(f *cachedFile) {
 // lowerForRead lowers the size to the end of a short read. The kernel then clears the rest of the page at
 // that offset, which the read keeps locked, so nobody is copying from it.
 func (p *pages) lowerForRead(f *cachedFile, in *fuse.ReadIn, end uint64, began ticket) readOutcome {
-	if !p.awaitWrite(f, end) && int(in.Size) > os.Getpagesize() {
-		return readFail // the write may wait for one of the pages, and would then uncover the others
+	if !p.awaitWrite(f, end) && p.yieldsToWrite(f, in) {
+		return readFail
 	}
 	fd := p.borrow(f)
 	if fd < 0 {
@@ -207,6 +207,23 @@ func (p *pages) lowerForRead(f *cachedFile, in *fuse.ReadIn, end uint64, began t
 		return readFail
 	}
 	return readAnswer
+}
+
+// yieldsToWrite reports whether a short read is to fail because the last write's thread is blocked. That write
+// may wait for one of the read's pages, even after its answer, and would then raise the size over the padding.
+func (p *pages) yieldsToWrite(f *cachedFile, in *fuse.ReadIn) bool {
+	if int(in.Size) > os.Getpagesize() { // it reads ahead, so no program gets the error
+		return true
+	}
+	p.mu.Lock()
+	last := f.write
+	overtaken := f.overtaken
+	p.mu.Unlock()
+	if last == nil || overtaken {
+		return false
+	}
+	page, known := waitsForPage(last.thread)
+	return (page || !known) && !p.mayBeMapped(f, in.Pid)
 }
 
 // awaitWrite waits until the last write has raised the kernel's size, if that goes beyond size. The result
@@ -259,6 +276,7 @@ func (p *pages) unpad(ino machine.Ino, in *fuse.WriteIn, n int, direct bool) {
 	f := p.fileLocked(ino)
 	p.grewLocked(f, end, in.Flags&unix.O_APPEND != 0)
 	f.write = p.newReply(&in.InHeader, end) // reads that end before it wait from here on
+	f.overtaken = false
 	from, short := f.padded, slices.Clone(f.short)
 	// A page that was read since the last write may have replaced the one with the bytes, and another
 	// host may have written into a gap.

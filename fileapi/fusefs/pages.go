@@ -72,6 +72,8 @@ type cachedFile struct {
 	appended uint64        // pages.events when this host last appended
 	ends     writeEnds     // of its other writes and its truncations
 	write    *reply        // to the last write
+	// overtaken is set if the size was set since then by a call that waits for writes.
+	overtaken bool
 
 	padded   uint64   // cached pages have no padding before this offset
 	repadded bool     // some was added since the last write
@@ -297,6 +299,7 @@ func (p *pages) truncated(n machine.Ino, size uint64) {
 	}
 	p.grewLocked(f, size, false)
 	f.truncated = p.events.Add(1)
+	f.overtaken = true
 	p.awaitResizesLocked(f)
 }
 

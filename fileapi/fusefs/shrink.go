@@ -222,6 +222,7 @@ func (b *bridge) answerShrink(cancel <-chan struct{}, in *fuse.InHeader, s *shri
 	s.rounded = s.rounded || out.Size < size
 	f.padLocked(out.Size)
 	f.shrunk = true
+	f.overtaken = f.overtaken || s.locking
 	f.addResizeLocked(s.kernelCall)
 	s.entered.Store(true)
 	return fuse.OK
