@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hanwen/go-fuse/v2/fuse"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
@@ -142,7 +143,8 @@ func TestShortReadYieldsToAnAnsweredWrite(t *testing.T) {
 	written, fetching := make(chan struct{}), make(chan struct{})
 	first := sync.OnceFunc(func() {
 		close(fetching)
-		assert.Eventually(t, func() bool { return returned.Load() || waits() }, time.Minute, time.Millisecond)
+		stopped := func() bool { return returned.Load() || threadState(writer.Load()) == stateBlocked }
+		assert.Eventually(t, stopped, time.Minute, time.Millisecond)
 	})
 	fetch := func() {
 		first()
@@ -173,4 +175,20 @@ func TestShortReadYieldsToAnAnsweredWrite(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, text[:100], got[:n])
 	require.False(t, waited.Load(), "the page was filled while the write waited for it")
+}
+
+func TestShortReadYieldsOnlyToAWriteThatMayBePending(t *testing.T) {
+	const gone = 1 << 30 // a thread of which the kernel does not say what it waits for
+	p := &pages{device: func() uint64 { return 0 }}
+	in := &fuse.ReadIn{Size: uint32(os.Getpagesize())}
+	in.Pid = uint32(os.Getpid())
+	last := &reply{thread: gone, end: 2000}
+	yields := func(f *cachedFile) bool {
+		f.ino = 7
+		return p.yieldsToWrite(f, in, 100, ticket{})
+	}
+	require.True(t, yields(&cachedFile{write: last, writable: true}))
+	require.False(t, yields(&cachedFile{write: last}), "it bypassed the page cache")
+	require.False(t, yields(&cachedFile{write: last, writable: true, overtaken: true}), "it has returned")
+	require.False(t, yields(&cachedFile{write: last, writable: true, ends: writeEnds{{1, 2000}}}), "the read is older")
 }

@@ -180,7 +180,7 @@ func (p *pages) awaitResizesLocked(f *cachedFile) {
 // lowerForRead lowers the size to the end of a short read. The kernel then clears the rest of the page at
 // that offset, which the read keeps locked, so nobody is copying from it.
 func (p *pages) lowerForRead(f *cachedFile, in *fuse.ReadIn, end uint64, began ticket) readOutcome {
-	if !p.awaitWrite(f, end) && p.yieldsToWrite(f, in) {
+	if !p.awaitWrite(f, end) && p.yieldsToWrite(f, in, end, began) {
 		return readFail
 	}
 	fd := p.borrow(f)
@@ -211,15 +211,16 @@ func (p *pages) lowerForRead(f *cachedFile, in *fuse.ReadIn, end uint64, began t
 
 // yieldsToWrite reports whether a short read is to fail because the last write's thread is blocked. That write
 // may wait for one of the read's pages, even after its answer, and would then raise the size over the padding.
-func (p *pages) yieldsToWrite(f *cachedFile, in *fuse.ReadIn) bool {
+func (p *pages) yieldsToWrite(f *cachedFile, in *fuse.ReadIn, end uint64, began ticket) bool {
 	if int(in.Size) > os.Getpagesize() { // it reads ahead, so no program gets the error
 		return true
 	}
 	p.mu.Lock()
 	last := f.write
-	overtaken := f.overtaken
+	pending := last != nil && f.writable && !f.overtaken
+	current := f.stillEndsAt(end, began) // otherwise the read is repeated
 	p.mu.Unlock()
-	if last == nil || overtaken {
+	if !pending || !current {
 		return false
 	}
 	page, known := waitsForPage(last.thread)
