@@ -54,11 +54,15 @@ func (b *bridge) Write(cancel <-chan struct{}, in *fuse.WriteIn, p []byte) (uint
 	} else {
 		b.pages.writer(h.ino, in.Pid)
 	}
-	if direct && off < 0 && !b.writeBeforeAppend(h.ino) {
-		return 0, statusRestart
-	}
 	size := len(p)
 	mapped := in.WriteFlags&fuse.WRITE_CACHE != 0
+	if off < 0 {
+		done, status := b.guardAppend(cancel, in, h.ino)
+		defer done()
+		if !status.Ok() {
+			return 0, status
+		}
+	}
 	if mapped {
 		p = b.withinFile(interrupt(cancel), h.ino, in.Offset, p)
 	}

@@ -44,19 +44,6 @@ func (b *bridge) writeMapped(h *fuse.InHeader, cancel <-chan struct{}, before fu
 	return status
 }
 
-// writeBeforeAppend makes the kernel write a file's changed pages. After another host's truncation an
-// append can land inside one, and its old bytes would replace the appended ones. The result is false if a
-// pause intervened.
-func (b *bridge) writeBeforeAppend(n machine.Ino) bool {
-	p := &b.pages
-	p.mu.Lock()
-	f := p.fileLocked(n)
-	clean := p.shared == nil || len(f.mappers) == 0 || f.unused
-	f.confirmed = confirmedSize{}
-	p.mu.Unlock()
-	return clean || b.kernel.writePages(b.node(n))
-}
-
 // mayMap notes a thread whose open file allows a mapping to change it.
 func (p *pages) mayMap(n machine.Ino, thread uint32) {
 	p.mu.Lock()
@@ -105,24 +92,37 @@ type confirmedSize struct {
 }
 
 // withinFile returns the part of a mapping's changed pages that is still in the file. The rest would undo
-// another host's truncation. Only a size that is read after the write has arrived cuts anything off.
+// another host's truncation, or replace what this host has appended since.
 func (b *bridge) withinFile(ctx context.Context, n machine.Ino, off uint64, data []byte) []byte {
+	p := &b.pages
+	if p.shared == nil {
+		return data
+	}
+	end := b.endWithinFile(ctx, n, off+uint64(len(data)))
+	p.mu.Lock()
+	end = p.fileLocked(n).guard.limit(end)
+	p.mu.Unlock()
+	return data[:end-min(off, end)]
+}
+
+// endWithinFile lowers the end of a write to the file's size. Only a size that is read after the write has
+// arrived cuts anything off.
+func (b *bridge) endWithinFile(ctx context.Context, n machine.Ino, end uint64) uint64 {
 	p := &b.pages
 	p.mu.Lock()
 	f := p.fileLocked(n)
 	last := f.confirmed
 	p.mu.Unlock()
 	now := time.Now()
-	if p.shared == nil || off+uint64(len(data)) <= last.size && now.Sub(last.at) < confirmedFor {
-		return data
+	if end <= last.size && now.Sub(last.at) < confirmedFor {
+		return end
 	}
 	a, err := b.fs.Attr(ctx, n)
 	if err != nil {
-		return data
+		return end
 	}
 	p.mu.Lock()
 	f.confirmed = confirmedSize{a.Size, now}
 	p.mu.Unlock()
-	left := a.Size - min(off, a.Size)
-	return data[:min(left, uint64(len(data)))]
+	return min(end, a.Size)
 }

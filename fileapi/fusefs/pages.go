@@ -52,7 +52,8 @@ type cachedFile struct {
 	truncated  uint64        // and when this host last truncated the file
 	refreshing chan struct{} // closed when the pages are dropped; nil: none are being dropped
 	confirmed  confirmedSize // for the writes of mappings
-	bypassed   bool          // an open file has written past the page cache
+	guard      appendGuard
+	bypassed   bool // an open file has written past the page cache
 
 	// See wrote.
 	exposed, reread bool

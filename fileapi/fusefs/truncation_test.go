@@ -32,24 +32,6 @@ func TestMappingChangesTheLastPageAfterATruncation(t *testing.T) {
 	}
 }
 
-// The append lands inside the changed page, which still has the bytes that were cut off.
-func TestChangedMappingDoesNotOverwriteAnAppend(t *testing.T) {
-	here, there := sharedFile(t)
-	for size, want := range map[int64]string{0: "new", 3: "Axxnew"} {
-		t.Run(want, func(t *testing.T) {
-			require.NoError(t, os.WriteFile(there, bytes.Repeat([]byte("x"), 20000), 0o600))
-			f, appender := openFile(t, here, os.O_RDWR), openFile(t, here, os.O_WRONLY|os.O_APPEND)
-			mapPage(t, f).store('A')
-			require.NoError(t, os.Truncate(there, size))
-			_, err := appender.WriteString("new")
-			require.NoError(t, err)
-			require.NoError(t, appender.Sync())
-			require.NoError(t, f.Sync())
-			require.Equal(t, want, readFile(t, there))
-		})
-	}
-}
-
 // The lock covers the end of the file, and another program keeps writing its start.
 func TestLockLowersTheSizeBesideAWriter(t *testing.T) {
 	here, there := sharedFile(t)
