@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -59,7 +60,7 @@ func TestChangedMappingDoesNotOverwriteAnAppend(t *testing.T) {
 
 // beforeAppend is a mount that calls a function before each append.
 type beforeAppend struct {
-	*mount.FS
+	beforeRead
 	hook func()
 }
 
@@ -69,7 +70,7 @@ type appendHookedFile struct {
 }
 
 func (b beforeAppend) Open(ctx context.Context, who *machine.Caller, n machine.Ino, flags uint32) (mount.File, error) {
-	f, err := b.FS.Open(ctx, who, n, flags)
+	f, err := b.beforeRead.Open(ctx, who, n, flags)
 	return appendHookedFile{f, b.hook}, err
 }
 
@@ -88,10 +89,16 @@ func TestPageChangedDuringAnAppendDoesNotOverwriteIt(t *testing.T) {
 			there := filepath.Join(mounted(t, fs[1]), "log")
 			require.NoError(t, os.WriteFile(there, bytes.Repeat([]byte("x"), 20000), 0o600))
 			arrived, changed := make(chan struct{}), make(chan struct{})
-			here := filepath.Join(mounted(t, beforeAppend{fs[0], func() {
+			var server atomic.Pointer[Server]
+			var file unix.Stat_t
+			require.NoError(t, unix.Stat(there, &file))
+			// After any notice the kernel ignores the end of a short read.
+			notify := func() { server.Load().bridge.kernel.dropAttributes(file.Ino) }
+			server.Store(served(t, beforeAppend{beforeRead{fs[0], notify}, func() {
 				arrived <- struct{}{}
 				<-changed
-			}}), "log")
+			}}))
+			here := filepath.Join(server.Load().dir, "log")
 			f, appender := openFile(t, here, os.O_RDWR), open(t, here)
 			page := mapPage(t, f)
 			require.NoError(t, os.Truncate(there, 3))
