@@ -118,3 +118,33 @@ func TestPageChangedDuringAnAppendDoesNotOverwriteIt(t *testing.T) {
 		})
 	}
 }
+
+// The append is committed but not answered when a program sees its bytes and changes them.
+func TestChangeAfterTheTrueSizeWasSeenIsWritten(t *testing.T) {
+	fs := newEngines(t, 2)
+	there := filepath.Join(mounted(t, fs[1]), "log")
+	require.NoError(t, os.WriteFile(there, bytes.Repeat([]byte("x"), 20000), 0o600))
+	var appended atomic.Bool
+	committed, changed := make(chan struct{}), make(chan struct{})
+	here := filepath.Join(mounted(t, afterWrite{beforeRead{fs[0], func() {}}, func() {
+		if !appended.Swap(true) {
+			close(committed)
+			<-changed
+		}
+	}}), "log")
+	f, appender := openFile(t, here, os.O_RDWR), appenders["open"](t, here)
+	page := mapPage(t, f)
+	require.NoError(t, os.Truncate(there, 0))
+	var all sync.WaitGroup
+	all.Go(func() {
+		defer close(changed)
+		<-committed
+		_, err := f.Stat()
+		require.NoError(t, err)
+		page.store('N')
+	})
+	appendSynced(t, appender, "new")
+	all.Wait()
+	require.NoError(t, f.Sync())
+	require.Equal(t, "New", readFile(t, there))
+}

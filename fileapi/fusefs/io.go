@@ -57,7 +57,7 @@ func (b *bridge) Write(cancel <-chan struct{}, in *fuse.WriteIn, p []byte) (uint
 	size := len(p)
 	mapped := in.WriteFlags&fuse.WRITE_CACHE != 0
 	if off < 0 {
-		done, status := b.guardAppend(cancel, in, h.ino)
+		done, status := b.guardAppend(cancel, in, h.ino, direct)
 		defer done()
 		if !status.Ok() {
 			return 0, status

@@ -100,7 +100,7 @@ func (b *bridge) withinFile(ctx context.Context, n machine.Ino, off uint64, data
 	}
 	end := b.endWithinFile(ctx, n, off+uint64(len(data)))
 	p.mu.Lock()
-	end = p.fileLocked(n).guard.limit(end)
+	end = p.fileLocked(n).guards.limit(end)
 	p.mu.Unlock()
 	return data[:end-min(off, end)]
 }

@@ -158,7 +158,7 @@ func (p *pages) filled(ino machine.Ino, in *fuse.ReadIn, n int, began ticket) re
 		}
 	}
 	f.padLocked(end)
-	f.guard.found(end)
+	f.guards.found(end)
 	f.short = append(slices.DeleteFunc(f.short, (*reply).isSent), p.newReply(&in.InHeader, end))
 	return readAnswer
 }

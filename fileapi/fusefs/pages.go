@@ -52,7 +52,7 @@ type cachedFile struct {
 	truncated  uint64        // and when this host last truncated the file
 	refreshing chan struct{} // closed when the pages are dropped; nil: none are being dropped
 	confirmed  confirmedSize // for the writes of mappings
-	guard      appendGuard
+	guards     appendGuards
 	bypassed   bool // an open file has written past the page cache
 
 	// See wrote.
@@ -159,11 +159,15 @@ func (p *pages) refresh(f *cachedFile, a *machine.Attr, began ticket) bool {
 		defer unix.Close(fd)
 	}
 	done := true
-	if fd >= 0 || !smaller { // otherwise only the reply can lower the size, and a notice would void it
+	emptied := fd >= 0 || !smaller
+	if emptied { // otherwise only the reply can lower the size, and a notice would void it
 		done = p.empty(f, resized) && p.resize(f, fd, a.Size, began)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if done && emptied {
+		f.guards.dropped(min(a.Size, f.shortest))
+	}
 	if done && f.truncated <= began.event {
 		p.setLocked(f, a, began)
 		size, valid := f.sizeSince(a.Size, began)
