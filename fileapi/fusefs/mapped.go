@@ -59,10 +59,10 @@ func (p *pages) mayMap(n machine.Ino, thread uint32) {
 }
 
 // mayBeMapped reports whether a user of a file has mapped it, or one that could change it so cannot be inspected.
-// The threads in also must be open to inspection too.
-func (p *pages) mayBeMapped(f *cachedFile, also ...uint32) bool {
+// The extra threads count as ones that could change it.
+func (p *pages) mayBeMapped(f *cachedFile, extra ...uint32) bool {
 	p.mu.Lock()
-	mappers := slices.Concat(f.mappers, also)
+	mappers := slices.Concat(f.mappers, extra)
 	users := slices.Concat(mappers, f.readers, f.writers)
 	p.mu.Unlock()
 	slices.Sort(users)
