@@ -5,6 +5,8 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -120,31 +122,133 @@ func TestPageChangedDuringAnAppendDoesNotOverwriteIt(t *testing.T) {
 }
 
 // The append is committed but not answered when a program sees its bytes and changes them.
-func TestChangeAfterTheTrueSizeWasSeenIsWritten(t *testing.T) {
+func TestChangeOfBytesThatAreBeingAppendedIsWritten(t *testing.T) {
+	for name, stat := range map[string]bool{"after stat": true, "after a page fault": false} {
+		t.Run(name, func(t *testing.T) {
+			fs := newEngines(t, 2)
+			there := filepath.Join(mounted(t, fs[1]), "log")
+			require.NoError(t, os.WriteFile(there, bytes.Repeat([]byte("x"), 20000), 0o600))
+			var appended atomic.Bool
+			committed, changed := make(chan struct{}), make(chan struct{})
+			here := filepath.Join(mounted(t, afterWrite{beforeRead{fs[0], func() {}}, func() {
+				if !appended.Swap(true) {
+					close(committed)
+					<-changed
+				}
+			}}), "log")
+			f, appender := openFile(t, here, os.O_RDWR), appenders["open"](t, here)
+			page := mapPage(t, f)
+			require.NoError(t, os.Truncate(there, 0))
+			var all sync.WaitGroup
+			all.Go(func() {
+				defer close(changed)
+				<-committed
+				if stat {
+					_, err := f.Stat()
+					require.NoError(t, err)
+				}
+				page.store('N')
+			})
+			appendSynced(t, appender, "new")
+			all.Wait()
+			require.NoError(t, f.Sync())
+			require.Equal(t, "New", readFile(t, there))
+		})
+	}
+}
+
+// Dropping the changed pages before the new end takes long, and the program does not ask for the size.
+func TestChangeRightAfterAnAppendIsWritten(t *testing.T) {
+	const pages = 200
+	size := os.Getpagesize()
+	for name, open := range appenders {
+		t.Run(name, func(t *testing.T) {
+			here, there := sharedFile(t)
+			require.NoError(t, os.WriteFile(there, bytes.Repeat([]byte("x"), (pages+3)*size), 0o600))
+			f, appender := openFile(t, here, os.O_RDWR), open(t, here)
+			mapping, err := unix.Mmap(int(f.Fd()), 0, (pages+1)*size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
+			require.NoError(t, err)
+			defer unix.Munmap(mapping)
+			copier := mapPage(t, f)
+			for page := range slices.Chunk(mapping, size) {
+				copier.copy(page[:1], []byte("A"))
+			}
+			end := pages*size + 1
+			require.NoError(t, os.Truncate(there, int64(end)))
+			_, err = appender.WriteString("new")
+			require.NoError(t, err)
+			copier.copy(mapping[end:end+1], []byte("N"))
+			require.NoError(t, f.Sync())
+			got := readFile(t, there)
+			require.Equal(t, "ANew", got[end-1:])
+			require.Equal(t, pages+1, strings.Count(got, "A"))
+		})
+	}
+}
+
+// The kernel puts an append through the page cache where the other host's bytes are.
+func TestChangedMappingDoesNotMoveAnAppend(t *testing.T) {
+	for name, open := range appenders {
+		t.Run(name, func(t *testing.T) {
+			here, there := sharedFile(t)
+			require.NoError(t, os.WriteFile(there, []byte("xxx"), 0o600))
+			f, appender := openFile(t, here, os.O_RDWR), open(t, here)
+			page := mapPage(t, f)
+			page.store('A')
+			appendSynced(t, appender, "one")
+			page.store('A')
+			_, err := f.WriteAt([]byte("y"), 1)
+			require.NoError(t, err)
+			page.store('B')
+			appendSynced(t, appenders["open"](t, there), "--")
+			appendSynced(t, appender, "hello")
+			require.NoError(t, f.Sync())
+			require.Equal(t, "Byxone--hello", readFile(t, there))
+		})
+	}
+}
+
+// countedAttrs is a mount that counts the calls of Attr, each of which commits a file's appends.
+type countedAttrs struct {
+	*mount.FS
+	calls *atomic.Int64
+}
+
+func (c countedAttrs) Attr(ctx context.Context, n machine.Ino) (*machine.Attr, error) {
+	c.calls.Add(1)
+	return c.FS.Attr(ctx, n)
+}
+
+// This is what fdopen(mkstemp(name), "a") does.
+func TestAppendsToAFileThatMayBeMappedAreBatched(t *testing.T) {
+	const appends = 200
 	fs := newEngines(t, 2)
+	var calls atomic.Int64
+	here := filepath.Join(mounted(t, countedAttrs{fs[0], &calls}), "log")
 	there := filepath.Join(mounted(t, fs[1]), "log")
-	require.NoError(t, os.WriteFile(there, bytes.Repeat([]byte("x"), 20000), 0o600))
-	var appended atomic.Bool
-	committed, changed := make(chan struct{}), make(chan struct{})
-	here := filepath.Join(mounted(t, afterWrite{beforeRead{fs[0], func() {}}, func() {
-		if !appended.Swap(true) {
-			close(committed)
-			<-changed
+	f := openFile(t, here, os.O_RDWR|os.O_CREATE)
+	_, err := unix.FcntlInt(f.Fd(), unix.F_SETFL, unix.O_APPEND)
+	require.NoError(t, err)
+	for range 2 { // the second time, the kernel's size is too large
+		calls.Store(0)
+		for range appends {
+			_, err := f.WriteString("line\n")
+			require.NoError(t, err)
 		}
-	}}), "log")
-	f, appender := openFile(t, here, os.O_RDWR), appenders["open"](t, here)
-	page := mapPage(t, f)
-	require.NoError(t, os.Truncate(there, 0))
-	var all sync.WaitGroup
-	all.Go(func() {
-		defer close(changed)
-		<-committed
-		_, err := f.Stat()
-		require.NoError(t, err)
-		page.store('N')
-	})
-	appendSynced(t, appender, "new")
-	all.Wait()
-	require.NoError(t, f.Sync())
-	require.Equal(t, "New", readFile(t, there))
+		require.Less(t, calls.Load(), int64(appends/10))
+		require.NoError(t, f.Sync())
+		require.Equal(t, strings.Repeat("line\n", appends), readFile(t, there))
+		require.NoError(t, os.Truncate(there, 0))
+	}
+}
+
+func TestMappingWritesOnlyRenewedBytesAfterAnAppend(t *testing.T) {
+	g := &appendGuard{expected: 20000}
+	g.markStaleFrom(3)
+	all := appendGuards{g}
+	all.renewed(4096, 4096)
+	all.renewed(12288, 10)
+	all.padded(12298)
+	require.Equal(t, spans{{0, 2}, {4096, 8191}, {12288, 12297}}, all.withoutStale(span{0, 19999}))
+	require.Empty(t, all.withoutStale(span{8192, 12287}))
 }

@@ -44,7 +44,7 @@ func (b *bridge) Read(cancel <-chan struct{}, in *fuse.ReadIn, p []byte) (fuse.R
 // caller's to try again. What was changed through a mapping has its place, though the
 // kernel may write it by a file that was opened for appending.
 func (b *bridge) Write(cancel <-chan struct{}, in *fuse.WriteIn, p []byte) (uint32, fuse.Status) {
-	h, n, off := b.open.get(in.Fh), 0, int64(in.Offset)
+	h, off := b.open.get(in.Fh), int64(in.Offset)
 	if in.Flags&syscall.O_APPEND != 0 {
 		off = -1
 	}
@@ -54,39 +54,42 @@ func (b *bridge) Write(cancel <-chan struct{}, in *fuse.WriteIn, p []byte) (uint
 	} else {
 		b.pages.writer(h.ino, in.Pid)
 	}
-	size := len(p)
-	mapped := in.WriteFlags&fuse.WRITE_CACHE != 0
+	if in.WriteFlags&fuse.WRITE_CACHE != 0 {
+		return b.writeBack(cancel, in, h, p)
+	}
+	emptied := false
 	if off < 0 {
 		done, status := b.guardAppend(cancel, in, h.ino, direct)
-		defer done()
+		defer func() { done(emptied) }()
 		if !status.Ok() {
 			return 0, status
 		}
 	}
-	if mapped {
-		p = b.withinFile(interrupt(cancel), h.ino, in.Offset, p)
-	}
-	status := b.do(&in.InHeader, cancel, func(ctx context.Context) (err error) {
-		if n, err = h.Write(ctx, p, off); n > 0 {
-			return nil
-		}
-		return err
-	})
-	if mapped && status.Ok() && n == len(p) {
-		return uint32(size), status
-	}
-	if n == 0 || mapped {
-		return uint32(n), status
+	n, status := b.writeAt(cancel, in, h, p, off)
+	if n == 0 {
+		return 0, status
 	}
 	switch {
 	case !direct:
 		b.pages.wrote(h.ino, int64(in.Offset), in.Pid)
 	case off < 0 || off%int64(os.Getpagesize()) != 0: // only a write that starts inside a page can follow a partial one
-		release := b.pages.excludeReaders(h.ino)
+		var release func()
+		emptied, release = b.pages.excludeReaders(h.ino)
 		defer release()
 	}
 	b.pages.unpad(h.ino, in, n, direct)
 	return uint32(n), status
+}
+
+// writeAt writes at an offset, or appends if that is negative. It fails only if it has written nothing.
+func (b *bridge) writeAt(cancel <-chan struct{}, in *fuse.WriteIn, h *handle, p []byte, off int64) (n int, status fuse.Status) {
+	status = b.do(&in.InHeader, cancel, func(ctx context.Context) (err error) {
+		if n, err = h.Write(ctx, p, off); n > 0 {
+			return nil
+		}
+		return err
+	})
+	return n, status
 }
 
 // Fsync makes a file durable.

@@ -56,6 +56,13 @@ func (c *connection) dropPages(node uint64, off int64) {
 	c.notify(fuse.NOTIFY_INVAL_INODE, &fuse.NotifyInvalInodeOut{Ino: node, Off: off}, "")
 }
 
+// dropPagesBefore is dropPages for the pages before an offset.
+func (c *connection) dropPagesBefore(node uint64, end int64) {
+	if end > 0 { // a length of zero means the whole file
+		c.notify(fuse.NOTIFY_INVAL_INODE, &fuse.NotifyInvalInodeOut{Ino: node, Length: end}, "")
+	}
+}
+
 // dropAttributes makes the kernel discard a file's attributes, and those of the requests in flight. It takes no lock.
 func (c *connection) dropAttributes(node uint64) { c.dropPages(node, -1) }
 

@@ -91,18 +91,33 @@ type confirmedSize struct {
 	at   time.Time
 }
 
-// withinFile returns the part of a mapping's changed pages that is still in the file. The rest would undo
-// another host's truncation, or replace what this host has appended since.
-func (b *bridge) withinFile(ctx context.Context, n machine.Ino, off uint64, data []byte) []byte {
-	p := &b.pages
-	if p.shared == nil {
-		return data
+// writeBack writes the pages that a mapping has changed.
+func (b *bridge) writeBack(cancel <-chan struct{}, in *fuse.WriteIn, h *handle, pages []byte) (uint32, fuse.Status) {
+	for _, part := range b.withinFile(interrupt(cancel), h.ino, in.Offset, len(pages)) {
+		from := part.start - in.Offset
+		data := pages[from : part.end+1-in.Offset]
+		n, status := b.writeAt(cancel, in, h, data, int64(part.start))
+		if n < len(data) {
+			return uint32(from) + uint32(n), status
+		}
 	}
-	end := b.endWithinFile(ctx, n, off+uint64(len(data)))
+	return uint32(len(pages)), fuse.OK
+}
+
+// withinFile returns the parts of a mapping's changed pages that are still in the file. The rest would undo
+// another host's truncation, or replace what this host has appended since.
+func (b *bridge) withinFile(ctx context.Context, n machine.Ino, off uint64, size int) spans {
+	p := &b.pages
+	end := off + uint64(size)
+	if p.shared != nil {
+		end = b.endWithinFile(ctx, n, end)
+	}
+	if end <= off {
+		return nil
+	}
 	p.mu.Lock()
-	end = p.fileLocked(n).guards.limit(end)
-	p.mu.Unlock()
-	return data[:end-min(off, end)]
+	defer p.mu.Unlock()
+	return p.fileLocked(n).guards.withoutStale(span{off, end - 1})
 }
 
 // endWithinFile lowers the end of a write to the file's size. Only a size that is read after the write has

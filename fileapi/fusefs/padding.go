@@ -109,7 +109,7 @@ type readOutcome int
 
 const (
 	readAnswer  readOutcome = iota
-	readAgain               // this host has extended the file meanwhile
+	readAgain               // this host has extended the file meanwhile, or is appending to it
 	readRestart             // a pause intervened
 	readFail                // the kernel repeats a read-ahead page by page, and gives a program EINTR otherwise
 )
@@ -138,7 +138,11 @@ func (p *pages) filled(ino machine.Ino, in *fuse.ReadIn, n int, began ticket) re
 	for lowered := false; ; lowered = true {
 		p.awaitResizesLocked(f)
 		f.fills++
+		if f.guards.outdate(began) {
+			return readAgain
+		}
 		if !short {
+			f.guards.renewed(in.Offset, n)
 			return readAnswer
 		}
 		if !f.stillEndsAt(end, began) && end < f.most {
@@ -158,7 +162,8 @@ func (p *pages) filled(ino machine.Ino, in *fuse.ReadIn, n int, began ticket) re
 		}
 	}
 	f.padLocked(end)
-	f.guards.found(end)
+	f.guards.renewed(in.Offset, n)
+	f.guards.padded(end)
 	f.short = append(slices.DeleteFunc(f.short, (*reply).isSent), p.newReply(&in.InHeader, end))
 	return readAnswer
 }
@@ -276,7 +281,11 @@ func (p *pages) unpad(ino machine.Ino, in *fuse.WriteIn, n int, direct bool) {
 	end := in.Offset + uint64(n)
 	p.mu.Lock()
 	f := p.fileLocked(ino)
-	p.grewLocked(f, end, in.Flags&unix.O_APPEND != 0)
+	appends := in.Flags&unix.O_APPEND != 0
+	p.grewLocked(f, end, appends)
+	if !appends && !direct {
+		f.guards.renewed(in.Offset, n)
+	}
 	f.write = p.newReply(&in.InHeader, end) // reads that end before it wait from here on
 	f.overtaken = false
 	from, short := f.padded, slices.Clone(f.short)

@@ -1,6 +1,7 @@
 package fusefs
 
 import (
+	"context"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -31,6 +32,8 @@ type Shared interface {
 	// OnlyWrittenHere reports whether nothing but writes to this filesystem's open files lies between
 	// two versions.
 	OnlyWrittenHere(n machine.Ino, from, to uint64) bool
+	// OnlyWrittenHereSince does so up to the current version, and commits nothing.
+	OnlyWrittenHereSince(ctx context.Context, n machine.Ino, from uint64) bool
 }
 
 var _ Shared = (*mount.FS)(nil)
@@ -53,7 +56,8 @@ type cachedFile struct {
 	refreshing chan struct{} // closed when the pages are dropped; nil: none are being dropped
 	confirmed  confirmedSize // for the writes of mappings
 	guards     appendGuards
-	bypassed   bool // an open file has written past the page cache
+	checked    *sizeCheck // nil: no append has checked the size
+	bypassed   bool       // an open file has written past the page cache
 
 	// See wrote.
 	exposed, reread bool
@@ -165,9 +169,6 @@ func (p *pages) refresh(f *cachedFile, a *machine.Attr, began ticket) bool {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if done && emptied {
-		f.guards.dropped(min(a.Size, f.shortest))
-	}
 	if done && f.truncated <= began.event {
 		p.setLocked(f, a, began)
 		size, valid := f.sizeSince(a.Size, began)
@@ -371,6 +372,7 @@ func (p *pages) closed(n machine.Ino) {
 		f.link, f.write, f.short = "", nil, nil
 		f.writable = false
 		f.mappers = nil
+		f.checked = nil
 	}
 }
 

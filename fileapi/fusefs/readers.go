@@ -69,8 +69,8 @@ func (p *pages) awaitReaders(f *cachedFile) {
 
 // excludeReaders is for a write that bypasses the page cache, and whose reply may raise the size. It drops
 // all pages: after another host's truncation, an append lands before the offset that the kernel gave it.
-// The caller notes the write with unpad and then calls the result.
-func (p *pages) excludeReaders(n machine.Ino) (release func()) {
+// The caller notes the write with unpad and then calls release. If a pause intervened, emptied is false.
+func (p *pages) excludeReaders(n machine.Ino) (emptied bool, release func()) {
 	p.mu.Lock()
 	f := p.fileLocked(n)
 	p.awaitRefreshLocked(f)
@@ -78,10 +78,8 @@ func (p *pages) excludeReaders(n machine.Ino) (release func()) {
 	unused := f.unused
 	f.unused = true
 	p.mu.Unlock()
-	if !unused {
-		p.empty(f, true) // the write has been executed, so a pause cannot restart it
-	}
-	return func() {
+	emptied = unused || p.empty(f, true) // the write has been executed, so a pause cannot restart it
+	return emptied, func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		close(f.refreshing)

@@ -149,3 +149,9 @@ func (fs *FS) OnlyWrittenHere(no machine.Ino, from, to uint64) bool {
 	defer n.mu.Unlock()
 	return from == to || n.mu.own.after <= from && from < to && to <= n.mu.own.last
 }
+
+// OnlyWrittenHereSince is [FS.OnlyWrittenHere] up to the committed version. Unlike [FS.Attr], it commits no appends.
+func (fs *FS) OnlyWrittenHereSince(ctx context.Context, no machine.Ino, from uint64) bool {
+	a, err := fs.attr(ctx, no)
+	return err == nil && fs.OnlyWrittenHere(no, from, a.Data)
+}
