@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 	"time"
+	"unsafe"
 
 	"github.com/hanwen/go-fuse/v2/fuse"
 
@@ -16,43 +17,51 @@ import (
 // It may land inside a page that a mapping has changed. That page has stale bytes or padding there, and is
 // written back whole. So the writes of mappings leave out the stale bytes until the kernel has dropped its pages.
 
-// maxDropWait is how long an append waits for stale pages to be dropped. A read that has
-// locked one of them may be waiting for the append.
-const maxDropWait = time.Second
+// maxDropWait bounds an append's wait for stale pages to be dropped.
+const maxDropWait = 10 * time.Second
 
 // appendGuard is the state of that for one append. It is guarded by pages.mu.
 type appendGuard struct {
-	expected uint64 // the kernel's offset for the append
+	expected span   // where the kernel believes that the bytes go
+	began    uint64 // pages.events when the append arrived
+	fresh    spans  // the bytes that the page cache has got since then
 	stale    spans  // the bytes that cached pages may have wrong
-	since    uint64 // pages.events when the append found another size
+	drops    bool   // it leaves the file bare
 }
 
-func (g *appendGuard) markStaleFrom(off uint64) { g.stale = g.stale.with(span{off, math.MaxInt64}) }
+// markStale marks bytes, except those that were fetched during the append.
+func (g *appendGuard) markStale(x span) {
+	for _, old := range (spans{x}).except(g.fresh) {
+		g.stale = g.stale.with(old)
+	}
+}
 
 // appendGuards are those of a file's appends that run, or whose pages are being dropped.
 type appendGuards []*appendGuard
 
-// outdate reports whether a read may have bytes from before the size that an append has found.
-func (all appendGuards) outdate(began ticket) bool {
-	return slices.ContainsFunc(all, func(g *appendGuard) bool { return began.event < g.since })
+// outdate reports whether a read of n bytes began before an append, and may have some that are stale.
+func (all appendGuards) outdate(off uint64, n int, began ticket) bool {
+	return n > 0 && slices.ContainsFunc(all, func(g *appendGuard) bool {
+		return began.event < g.began && g.stale.overlap(sized(off, n))
+	})
 }
 
-// padded notes that a page is padded from an offset on.
-func (all appendGuards) padded(from uint64) {
+// renewed notes that the page cache gets n bytes that the file had after an event.
+func (all appendGuards) renewed(off uint64, n int, event uint64) {
 	for _, g := range all {
-		if from < g.expected {
-			g.markStaleFrom(from)
+		if n > 0 && event >= g.began {
+			g.fresh = g.fresh.with(sized(off, n))
+			g.stale = g.stale.without(sized(off, n))
 		}
 	}
 }
 
-// renewed notes that the page cache gets n of the file's current bytes.
-func (all appendGuards) renewed(off uint64, n int) {
-	if n == 0 {
-		return
-	}
+// padded notes the padding of a short read.
+func (all appendGuards) padded(padding span) {
 	for _, g := range all {
-		g.stale = g.stale.without(span{off, off + uint64(n) - 1})
+		if padding.start < g.expected.start {
+			g.stale = g.stale.with(padding)
+		}
 	}
 }
 
@@ -60,26 +69,13 @@ func (all appendGuards) renewed(off uint64, n int) {
 func (all appendGuards) withoutStale(write span) spans {
 	parts := spans{write}
 	for _, g := range all {
-		for _, stale := range g.stale {
-			parts = parts.without(stale)
-		}
+		parts = parts.except(g.stale)
 	}
 	return parts
 }
 
-// sizeCheck is the last time that an append compared the file's size with its offset. That commits earlier
-// appends, so it is repeated only if pages may have become stale.
-type sizeCheck struct {
-	data  uint64 // the version of the file's data
-	fills uint64 // cachedFile.fills
-	equal bool
-}
-
-// covers reports whether an append needs no new check, unless another host has changed the file. Only a read
-// or the write of a whole page adds a page that a mapping can use.
-func (c *sizeCheck) covers(in *fuse.WriteIn, fills uint64) bool {
-	return c != nil && c.fills == fills && (c.equal || int(in.Size) < os.Getpagesize())
-}
+// addsPage reports whether a write may cache a page that a mapping can use. A partly written one is read first.
+func addsPage(in *fuse.WriteIn, direct bool) bool { return !direct && int(in.Size) >= os.Getpagesize() }
 
 // guardAppend is called before an append is executed. Whatever the status, the caller calls done afterwards,
 // and tells it whether all pages were dropped after the append.
@@ -88,62 +84,78 @@ func (b *bridge) guardAppend(cancel <-chan struct{}, in *fuse.WriteIn, n machine
 	if p.shared == nil {
 		return func(bool) {}, fuse.OK
 	}
-	g := &appendGuard{expected: in.Offset}
 	p.mu.Lock()
 	f := p.fileLocked(n)
+	g := &appendGuard{expected: sized(in.Offset, int(in.Size)), began: p.events.Add(1), drops: f.bare && addsPage(in, direct)}
 	f.guards = append(f.guards, g)
-	changeable := len(f.mappers) > 0 && !f.unused
-	last, fills := f.checked, f.fills
+	changeable := len(f.mappers) > 0 && !f.unused && !f.bare
 	p.mu.Unlock()
-	done = func(emptied bool) { p.endAppend(f, g, in, emptied) }
+	done = func(emptied bool) { p.endAppend(f, g, emptied) }
 	if !changeable { // filled reports the padding of the pages that are fetched from now on
 		return done, fuse.OK
 	}
-	var a *machine.Attr
+	misplaced := false
 	status = b.do(&in.InHeader, cancel, func(ctx context.Context) (err error) {
-		if last.covers(in, fills) && p.shared.OnlyWrittenHereSince(ctx, n, last.data) {
-			return nil
-		}
-		a, err = b.fs.Attr(ctx, n)
+		misplaced, err = b.checkPlace(ctx, f, g, direct)
 		return err
 	})
-	if !status.Ok() || a == nil {
-		return done, status
-	}
-	// A direct append puts no bytes into a page, so it does no harm beyond the kernel's size.
-	misplaced := a.Size < in.Offset || a.Size > in.Offset && !direct
-	p.mu.Lock()
-	f.checked = &sizeCheck{data: a.Data, fills: fills, equal: a.Size == in.Offset}
-	if misplaced {
-		g.markStaleFrom(min(a.Size, in.Offset))
-		g.since = p.events.Add(1)
-	}
-	p.mu.Unlock()
 	// This waits for writes that have passed the guard already, and leaves none to a successor.
 	if misplaced && direct && !b.kernel.writePages(b.node(n)) {
 		return done, statusRestart
 	}
-	return done, fuse.OK
+	return done, status
+}
+
+// checkPlace compares the file's size with an append's offset, and marks the bytes that a difference makes stale.
+func (b *bridge) checkPlace(ctx context.Context, f *cachedFile, g *appendGuard, direct bool) (misplaced bool, err error) {
+	p := &b.pages
+	f.checking.Lock()
+	defer f.checking.Unlock()
+	p.mu.Lock()
+	agreed := f.agreed
+	p.mu.Unlock()
+	if agreed != 0 && p.shared.OnlyWrittenHereSince(ctx, f.ino, agreed) {
+		return false, nil
+	}
+	a, err := b.fs.Attr(ctx, f.ino) // this commits the earlier appends
+	if err != nil {
+		return false, err
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	switch offset := g.expected.start; {
+	case a.Size == offset:
+		f.agreed = a.Data
+		return false, nil
+	case a.Size < offset:
+		g.markStale(span{a.Size, math.MaxInt64})
+	case direct, f.size > offset: // it puts no bytes into a page, or a refresh has dropped that since
+		return false, nil
+	default:
+		g.markStale(g.expected)
+	}
+	g.drops = true
+	f.bare = true
+	return true, nil
 }
 
 // endAppend removes a guard once the stale pages are dropped. It waits for that, so that no change
 // after the append goes into one of them.
-func (p *pages) endAppend(f *cachedFile, g *appendGuard, in *fuse.WriteIn, emptied bool) {
+func (p *pages) endAppend(f *cachedFile, g *appendGuard, emptied bool) {
 	remove := func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		f.guards = slices.DeleteFunc(f.guards, func(x *appendGuard) bool { return x == g })
 	}
 	p.mu.Lock()
-	needed := !emptied && len(g.stale) > 0 && len(f.mappers) > 0
+	needed := !emptied && (g.drops || len(g.stale) > 0) && len(f.mappers) > 0
 	p.mu.Unlock()
 	if !needed {
 		remove()
 		return
 	}
 	// The append may keep its last page locked until it is answered. No mapping has that page then.
-	lastByte := in.Offset + uint64(in.Size) - 1
-	lastPage := int64(lastByte - lastByte%uint64(os.Getpagesize()))
+	lastPage := int64(g.expected.end - g.expected.end%uint64(os.Getpagesize()))
 	earlier, last := newKernelCall(), newKernelCall()
 	go earlier.send(func() { p.kernel.dropPagesBefore(uint64(f.ino), lastPage) })
 	go last.send(func() { p.kernel.dropPages(uint64(f.ino), lastPage) })
@@ -152,11 +164,27 @@ func (p *pages) endAppend(f *cachedFile, g *appendGuard, in *fuse.WriteIn, empti
 		<-last.done
 		remove()
 	}()
-	p.kernel.unlessPaused(func() {
-		last.awaitEffect()
+	p.awaitDrop(f, earlier)
+	p.kernel.unlessPaused(last.awaitEffect)
+}
+
+// awaitDrop returns when pages are dropped, a pause begins, or the call seems to be stuck at the page
+// of a read. That read may be waiting for the caller.
+func (p *pages) awaitDrop(f *cachedFile, k *kernelCall) {
+	reads := func(h *fuse.InHeader) bool { return h.NodeId == uint64(f.ino) && h.Opcode == opRead }
+	writesBack := func(h *fuse.InHeader) bool {
+		return h.NodeId == uint64(f.ino) && h.Opcode == opWrite && (*fuse.WriteIn)(unsafe.Pointer(h)).WriteFlags&fuse.WRITE_CACHE != 0
+	}
+	began := time.Now()
+	for stuck := 0; stuck < stuckPolls && time.Since(began) < maxDropWait && !p.kernel.isPaused(); {
 		select {
-		case <-earlier.done:
-		case <-time.After(maxDropWait):
+		case <-k.done:
+			return
+		case <-time.After(stuckStep):
 		}
-	})
+		stuck++
+		if !k.entered.Load() || !k.mayBeBlocked() || !p.kernel.serves(reads) || p.kernel.serves(writesBack) {
+			stuck = 0
+		}
+	}
 }

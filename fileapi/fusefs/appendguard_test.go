@@ -6,10 +6,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
@@ -33,6 +35,14 @@ func appendSynced(t *testing.T, f *os.File, text string) {
 	_, err := f.WriteString(text)
 	require.NoError(t, err)
 	require.NoError(t, f.Sync())
+}
+
+// mapFile returns a mapping that only system calls may use, as [sharedPage.copy] does.
+func mapFile(t *testing.T, f *os.File, size int) []byte {
+	mapping, err := unix.Mmap(int(f.Fd()), 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, unix.Munmap(mapping)) })
+	return mapping
 }
 
 // The append lands inside the changed page, which still has the bytes that were cut off.
@@ -166,16 +176,14 @@ func TestChangeRightAfterAnAppendIsWritten(t *testing.T) {
 			here, there := sharedFile(t)
 			require.NoError(t, os.WriteFile(there, bytes.Repeat([]byte("x"), (pages+3)*size), 0o600))
 			f, appender := openFile(t, here, os.O_RDWR), open(t, here)
-			mapping, err := unix.Mmap(int(f.Fd()), 0, (pages+1)*size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
-			require.NoError(t, err)
-			defer unix.Munmap(mapping)
+			mapping := mapFile(t, f, (pages+1)*size)
 			copier := mapPage(t, f)
 			for page := range slices.Chunk(mapping, size) {
 				copier.copy(page[:1], []byte("A"))
 			}
 			end := pages*size + 1
 			require.NoError(t, os.Truncate(there, int64(end)))
-			_, err = appender.WriteString("new")
+			_, err := appender.WriteString("new")
 			require.NoError(t, err)
 			copier.copy(mapping[end:end+1], []byte("N"))
 			require.NoError(t, f.Sync())
@@ -208,47 +216,149 @@ func TestChangedMappingDoesNotMoveAnAppend(t *testing.T) {
 	}
 }
 
-// countedAttrs is a mount that counts the calls of Attr, each of which commits a file's appends.
-type countedAttrs struct {
-	*mount.FS
-	calls *atomic.Int64
-}
-
-func (c countedAttrs) Attr(ctx context.Context, n machine.Ino) (*machine.Attr, error) {
-	c.calls.Add(1)
-	return c.FS.Attr(ctx, n)
-}
-
-// This is what fdopen(mkstemp(name), "a") does.
+// This is what fdopen(mkstemp(name), "a") does. Each call of Attr would commit the earlier appends.
 func TestAppendsToAFileThatMayBeMappedAreBatched(t *testing.T) {
 	const appends = 200
-	fs := newEngines(t, 2)
-	var calls atomic.Int64
-	here := filepath.Join(mounted(t, countedAttrs{fs[0], &calls}), "log")
-	there := filepath.Join(mounted(t, fs[1]), "log")
-	f := openFile(t, here, os.O_RDWR|os.O_CREATE)
-	_, err := unix.FcntlInt(f.Fd(), unix.F_SETFL, unix.O_APPEND)
-	require.NoError(t, err)
-	for range 2 { // the second time, the kernel's size is too large
-		calls.Store(0)
-		for range appends {
-			_, err := f.WriteString("line\n")
+	for _, size := range []int{5, os.Getpagesize(), 3 * os.Getpagesize()} {
+		t.Run(strconv.Itoa(size), func(t *testing.T) {
+			fs := newEngines(t, 2)
+			var calls atomic.Int64
+			here := filepath.Join(mounted(t, afterAttr{fs[0], func() { calls.Add(1) }}), "log")
+			there := filepath.Join(mounted(t, fs[1]), "log")
+			f := openFile(t, here, os.O_RDWR|os.O_CREATE)
+			_, err := unix.FcntlInt(f.Fd(), unix.F_SETFL, unix.O_APPEND)
 			require.NoError(t, err)
-		}
-		require.Less(t, calls.Load(), int64(appends/10))
-		require.NoError(t, f.Sync())
-		require.Equal(t, strings.Repeat("line\n", appends), readFile(t, there))
-		require.NoError(t, os.Truncate(there, 0))
+			line := strings.Repeat("x", size-1) + "\n"
+			for range 2 { // the second time, the kernel's size is too large
+				calls.Store(0)
+				for range appends {
+					_, err := f.WriteString(line)
+					require.NoError(t, err)
+				}
+				require.Less(t, calls.Load(), int64(appends/10))
+				require.NoError(t, f.Sync())
+				require.Equal(t, strings.Repeat(line, appends), readFile(t, there))
+				require.NoError(t, os.Truncate(there, 0))
+			}
+		})
 	}
 }
 
-func TestMappingWritesOnlyRenewedBytesAfterAnAppend(t *testing.T) {
-	g := &appendGuard{expected: 20000}
-	g.markStaleFrom(3)
+// Each host's commits would make the other one ask for the size again.
+func TestAppendsBesideAnotherHostAreBatched(t *testing.T) {
+	const appends = 100
+	fs := newEngines(t, 2)
+	var calls atomic.Int64
+	here := filepath.Join(mounted(t, afterAttr{fs[0], func() { calls.Add(1) }}), "log")
+	there := filepath.Join(mounted(t, fs[1]), "log")
+	require.NoError(t, os.WriteFile(here, nil, 0o600))
+	openFile(t, here, os.O_RDWR)
+	local, remote := appenders["fcntl"](t, here), appenders["open"](t, there)
+	calls.Store(0)
+	for range appends {
+		appendSynced(t, remote, "b")
+		_, err := local.WriteString("a")
+		require.NoError(t, err)
+	}
+	require.Less(t, calls.Load(), int64(appends/10))
+	require.NoError(t, local.Sync())
+	got := readFile(t, there)
+	require.Len(t, got, 2*appends)
+	require.Equal(t, appends, strings.Count(got, "a"))
+}
+
+// The first append has dropped all pages. A page fault or a write of whole pages then adds some again.
+func TestPagesThatAreCachedAfterAnAppendDoNotOverwriteTheNext(t *testing.T) {
+	for name, open := range appenders {
+		for way, rewrite := range map[string]bool{"read": false, "written": true} {
+			t.Run(name+"/"+way, func(t *testing.T) {
+				here, there := sharedFile(t)
+				require.NoError(t, os.WriteFile(there, bytes.Repeat([]byte("x"), 4*os.Getpagesize()), 0o600))
+				f, appender := openFile(t, here, os.O_RDWR), open(t, here)
+				page := mapPage(t, f)
+				page.store('A')
+				require.NoError(t, os.Truncate(there, int64(2*os.Getpagesize())))
+				appendSynced(t, appender, "one")
+				if rewrite {
+					_, err := f.WriteAt(bytes.Repeat([]byte("x"), os.Getpagesize()), 0)
+					require.NoError(t, err)
+					require.NoError(t, f.Sync())
+				}
+				page.load() // a read lowers the kernel's size, which drops the pages once more
+				time.Sleep(confirmedFor)
+				page.load()
+				require.NoError(t, os.Truncate(there, 3))
+				page.store('B')
+				appendSynced(t, appender, "two")
+				require.NoError(t, f.Sync())
+				require.Equal(t, "Bxxtwo", readFile(t, there))
+			})
+		}
+	}
+}
+
+// afterAttr is a mount that calls a function before Attr returns.
+type afterAttr struct {
+	*mount.FS
+	hook func()
+}
+
+func (h afterAttr) Attr(ctx context.Context, n machine.Ino) (*machine.Attr, error) {
+	defer h.hook()
+	return h.FS.Attr(ctx, n)
+}
+
+// While an append asks for the size, a program sees a later one and changes the other host's new bytes.
+func TestChangeDuringAnAppendsLookAtTheSizeIsWritten(t *testing.T) {
+	for name, open := range appenders {
+		for way, size := range map[string]int64{"truncated": 0, "grown": 4} {
+			t.Run(name+"/"+way, func(t *testing.T) {
+				fs := newEngines(t, 2)
+				there := filepath.Join(mounted(t, fs[1]), "log")
+				require.NoError(t, os.WriteFile(there, []byte("xxx"), 0o600))
+				var armed atomic.Bool
+				asked, changed := make(chan struct{}), make(chan struct{})
+				here := filepath.Join(mounted(t, afterAttr{fs[0], func() {
+					if armed.Swap(false) {
+						close(asked)
+						<-changed
+					}
+				}}), "log")
+				f, appender := openFile(t, here, os.O_RDWR), open(t, here)
+				page := mapPage(t, f)
+				mapping := mapFile(t, f, 8)
+				page.load()
+				require.NoError(t, os.Truncate(there, size))
+				var all sync.WaitGroup
+				all.Go(func() {
+					defer close(changed)
+					<-asked
+					appendSynced(t, openFile(t, there, os.O_WRONLY), "yyyyyyyy") // at offset 0
+					_, err := f.Stat()
+					require.NoError(t, err)
+					page.copy(mapping[4:5], []byte("N"))
+				})
+				armed.Store(true)
+				appendSynced(t, appender, "new")
+				all.Wait()
+				require.NoError(t, f.Sync())
+				require.Equal(t, "yyyyNyyynew", readFile(t, there))
+			})
+		}
+	}
+}
+
+func TestGuardKeepsBytesThatWereFetchedDuringTheAppend(t *testing.T) {
+	g := &appendGuard{expected: sized(20000, 1), began: 5}
 	all := appendGuards{g}
-	all.renewed(4096, 4096)
-	all.renewed(12288, 10)
-	all.padded(12298)
+	all.renewed(0, 4096, 4)
+	all.renewed(4096, 4096, 5)
+	g.markStale(span{3, 30000})
+	all.renewed(12288, 10, 6)
+	all.padded(sized(12298, 4086))
 	require.Equal(t, spans{{0, 2}, {4096, 8191}, {12288, 12297}}, all.withoutStale(span{0, 19999}))
 	require.Empty(t, all.withoutStale(span{8192, 12287}))
+	require.True(t, all.outdate(0, 4, ticket{event: 4}))
+	require.False(t, all.outdate(0, 3, ticket{event: 4}), "it has no stale bytes")
+	require.False(t, all.outdate(0, 4, ticket{event: 5}))
 }

@@ -116,8 +116,13 @@ func (b *bridge) withinFile(ctx context.Context, n machine.Ino, off uint64, size
 		return nil
 	}
 	p.mu.Lock()
+	f := p.fileLocked(n)
+	p.mu.Unlock()
+	f.checking.Lock()
+	defer f.checking.Unlock()
+	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.fileLocked(n).guards.withoutStale(span{off, end - 1})
+	return f.guards.withoutStale(span{off, end - 1})
 }
 
 // endWithinFile lowers the end of a write to the file's size. Only a size that is read after the write has

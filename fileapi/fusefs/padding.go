@@ -138,11 +138,12 @@ func (p *pages) filled(ino machine.Ino, in *fuse.ReadIn, n int, began ticket) re
 	for lowered := false; ; lowered = true {
 		p.awaitResizesLocked(f)
 		f.fills++
-		if f.guards.outdate(began) {
+		f.bare = false
+		if f.guards.outdate(in.Offset, n, began) {
 			return readAgain
 		}
 		if !short {
-			f.guards.renewed(in.Offset, n)
+			f.guards.renewed(in.Offset, n, began.event)
 			return readAnswer
 		}
 		if !f.stillEndsAt(end, began) && end < f.most {
@@ -162,8 +163,8 @@ func (p *pages) filled(ino machine.Ino, in *fuse.ReadIn, n int, began ticket) re
 		}
 	}
 	f.padLocked(end)
-	f.guards.renewed(in.Offset, n)
-	f.guards.padded(end)
+	f.guards.renewed(in.Offset, n, began.event)
+	f.guards.padded(sized(end, int(in.Size)-n))
 	f.short = append(slices.DeleteFunc(f.short, (*reply).isSent), p.newReply(&in.InHeader, end))
 	return readAnswer
 }
@@ -284,7 +285,8 @@ func (p *pages) unpad(ino machine.Ino, in *fuse.WriteIn, n int, direct bool) {
 	appends := in.Flags&unix.O_APPEND != 0
 	p.grewLocked(f, end, appends)
 	if !appends && !direct {
-		f.guards.renewed(in.Offset, n)
+		f.guards.renewed(in.Offset, n, p.events.Load())
+		f.bare = f.bare && !addsPage(in, direct)
 	}
 	f.write = p.newReply(&in.InHeader, end) // reads that end before it wait from here on
 	f.overtaken = false

@@ -55,9 +55,13 @@ type cachedFile struct {
 	truncated  uint64        // and when this host last truncated the file
 	refreshing chan struct{} // closed when the pages are dropped; nil: none are being dropped
 	confirmed  confirmedSize // for the writes of mappings
-	guards     appendGuards
-	checked    *sizeCheck // nil: no append has checked the size
-	bypassed   bool       // an open file has written past the page cache
+	bypassed   bool          // an open file has written past the page cache
+
+	// See guardAppend.
+	guards   appendGuards
+	checking sync.Mutex // held by checkPlace, for which the writes of mappings wait
+	agreed   uint64     // a version of the data at which the kernel had the true size; 0: none
+	bare     bool       // an append has dropped the pages, and a mapping can use none that was added since
 
 	// See wrote.
 	exposed, reread bool
@@ -372,7 +376,8 @@ func (p *pages) closed(n machine.Ino) {
 		f.link, f.write, f.short = "", nil, nil
 		f.writable = false
 		f.mappers = nil
-		f.checked = nil
+		f.agreed = 0
+		f.bare = false
 	}
 }
 

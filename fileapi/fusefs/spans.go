@@ -5,6 +5,9 @@ import "slices"
 // span is a range of bytes. It includes its end, as a lock does.
 type span struct{ start, end uint64 }
 
+// sized returns the span of n bytes, of which there is at least one.
+func sized(start uint64, n int) span { return span{start, start + uint64(n) - 1} }
+
 // spans are ranges that do not overlap.
 type spans []span
 
@@ -24,6 +27,14 @@ func (s spans) without(x span) spans {
 		}
 	}
 	return rest
+}
+
+// except returns the bytes that are in none of others.
+func (s spans) except(others spans) spans {
+	for _, x := range others {
+		s = s.without(x)
+	}
+	return s
 }
 
 // with returns the bytes of s and of x. It merges x with its neighbours.
