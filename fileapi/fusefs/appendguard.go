@@ -114,7 +114,7 @@ func (b *bridge) checkPlace(ctx context.Context, f *cachedFile, g *appendGuard, 
 	p.mu.Lock()
 	agreed := f.agreed
 	p.mu.Unlock()
-	if agreed != 0 && p.shared.OnlyWrittenHereSince(ctx, f.ino, agreed) {
+	if agreed != 0 && p.shared.OnlyChangedHereSince(ctx, f.ino, agreed) {
 		return false, nil
 	}
 	a, err := b.fs.Attr(ctx, f.ino) // this commits the earlier appends

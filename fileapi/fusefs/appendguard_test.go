@@ -285,7 +285,7 @@ func TestPagesThatAreCachedAfterAnAppendDoNotOverwriteTheNext(t *testing.T) {
 					require.NoError(t, f.Sync())
 				}
 				page.load() // a read lowers the kernel's size, which drops the pages once more
-				time.Sleep(confirmedFor)
+				time.Sleep(50 * time.Millisecond)
 				page.load()
 				require.NoError(t, os.Truncate(there, 3))
 				page.store('B')

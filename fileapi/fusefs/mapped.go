@@ -82,14 +82,8 @@ func (p *pages) mayBeMapped(f *cachedFile, extra ...uint32) bool {
 	}
 }
 
-// confirmedFor is how long one look at the size serves a series of changed pages.
-const confirmedFor = 100 * time.Millisecond
-
-// confirmedSize is a size that a file had at a time.
-type confirmedSize struct {
-	size uint64
-	at   time.Time
-}
+// confirmedSize is the size that a file had at a version of its data.
+type confirmedSize struct{ size, data uint64 }
 
 // writeBack writes the pages that a mapping has changed.
 func (b *bridge) writeBack(cancel <-chan struct{}, in *fuse.WriteIn, h *handle, pages []byte) (uint32, fuse.Status) {
@@ -133,8 +127,7 @@ func (b *bridge) endWithinFile(ctx context.Context, n machine.Ino, end uint64) u
 	f := p.fileLocked(n)
 	last := f.confirmed
 	p.mu.Unlock()
-	now := time.Now()
-	if end <= last.size && now.Sub(last.at) < confirmedFor {
+	if end <= last.size && p.shared.OnlyChangedHereSince(ctx, n, last.data) {
 		return end
 	}
 	a, err := b.fs.Attr(ctx, n)
@@ -142,7 +135,7 @@ func (b *bridge) endWithinFile(ctx context.Context, n machine.Ino, end uint64) u
 		return end
 	}
 	p.mu.Lock()
-	f.confirmed = confirmedSize{a.Size, now}
+	f.confirmed = confirmedSize{a.Size, a.Data}
 	p.mu.Unlock()
 	return min(end, a.Size)
 }

@@ -8,6 +8,24 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// The first write-back has found the old size, and may have got a lease.
+func TestWriteBackRightAfterAnotherDoesNotUndoATruncation(t *testing.T) {
+	for _, syncs := range []int{1, 20} {
+		here, there := sharedFile(t)
+		require.NoError(t, os.WriteFile(there, []byte("xxxxxxxx"), 0o600))
+		f := openFile(t, here, os.O_RDWR)
+		page := mapPage(t, f)
+		for range syncs {
+			page.store('A')
+			require.NoError(t, f.Sync())
+		}
+		page.store('B')
+		require.NoError(t, os.Truncate(there, 3))
+		require.NoError(t, f.Sync())
+		require.Equal(t, "Bxx", readFile(t, there))
+	}
+}
+
 func TestNewNamesLeadToWhatWasWrittenThroughAMapping(t *testing.T) {
 	fs := newEngines(t, 2)
 	here, there := mounted(t, fs[0]), mounted(t, fs[1])

@@ -32,8 +32,8 @@ type Shared interface {
 	// OnlyWrittenHere reports whether nothing but writes to this filesystem's open files lies between
 	// two versions.
 	OnlyWrittenHere(n machine.Ino, from, to uint64) bool
-	// OnlyWrittenHereSince does so up to the current version, and commits nothing.
-	OnlyWrittenHereSince(ctx context.Context, n machine.Ino, from uint64) bool
+	// OnlyChangedHereSince reports whether no other host has changed an open file since a version. It commits nothing.
+	OnlyChangedHereSince(ctx context.Context, n machine.Ino, from uint64) bool
 }
 
 var _ Shared = (*mount.FS)(nil)

@@ -150,8 +150,34 @@ func (fs *FS) OnlyWrittenHere(no machine.Ino, from, to uint64) bool {
 	return from == to || n.mu.own.after <= from && from < to && to <= n.mu.own.last
 }
 
-// OnlyWrittenHereSince is [FS.OnlyWrittenHere] up to the committed version. Unlike [FS.Attr], it commits no appends.
-func (fs *FS) OnlyWrittenHereSince(ctx context.Context, no machine.Ino, from uint64) bool {
+// soleWriter records that no other host has changed a file since a version of its data. It holds while the lease does.
+type soleWriter struct {
+	lease *known
+	since uint64
+}
+
+// OnlyChangedHereSince reports whether no other host has changed an open file since a version of its data.
+// It may not know, and then reports false. Unlike [FS.Attr] it commits no appends, and under a lease it waits for no commit.
+func (fs *FS) OnlyChangedHereSince(ctx context.Context, no machine.Ino, from uint64) bool {
+	n := fs.inodes.get(no)
+	if n == nil {
+		return false
+	}
+	var lease *known
+	fs.leases.see(no, func(k *known) bool {
+		lease = k
+		return true
+	})
+	last := n.sole.Load()
+	if last != nil && last.lease == lease && last.since <= from {
+		return true
+	}
 	a, err := fs.attr(ctx, no)
-	return err == nil && fs.OnlyWrittenHere(no, from, a.Data)
+	if err != nil || !fs.OnlyWrittenHere(no, from, a.Data) {
+		return false
+	}
+	if lease != nil {
+		n.sole.Store(&soleWriter{lease, from})
+	}
+	return true
 }

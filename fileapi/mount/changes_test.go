@@ -49,3 +49,29 @@ func TestKernelsHearOfPagesOnlyIfAttributesHideTheChange(t *testing.T) {
 		e.done(g)
 	})
 }
+
+func TestOnlyChangedHereSinceSeesAnotherHostsTruncation(t *testing.T) {
+	bubble(t, func(t *testing.T, e *env) {
+		here, there := e.mount(), e.mount()
+		f := e.create(here, "f", 0)
+		e.write(f, 0, []byte("one"))
+		require.NoError(t, f.Sync(ctx))
+		a, err := here.Attr(ctx, f.n.no)
+		require.NoError(t, err)
+		for range 2 * patience {
+			e.write(f, 0, []byte("two"))
+			require.NoError(t, f.Sync(ctx))
+			require.True(t, here.OnlyChangedHereSince(ctx, f.n.no, a.Data))
+			time.Sleep(time.Second)
+		}
+		require.NotNil(t, f.n.sole.Load(), "the answer now comes from the lease")
+
+		_, err = there.SetAttr(ctx, &machine.SetAttr{Ino: f.n.no, Set: machine.SetSize, Size: 1})
+		require.NoError(t, err)
+		for range 2 * patience { // with and without a new lease
+			require.False(t, here.OnlyChangedHereSince(ctx, f.n.no, a.Data))
+			time.Sleep(time.Second)
+		}
+		e.done(f)
+	})
+}

@@ -20,6 +20,7 @@ type inode struct {
 	no machine.Ino
 	// mappable counts the open files through which a mapping can change it.
 	mappable atomic.Int32
+	sole     atomic.Pointer[soleWriter]
 
 	// inodes.mu guards these.
 	opens     int
