@@ -77,6 +77,12 @@ func (all appendGuards) withoutStale(write span) spans {
 // addsPage reports whether a write may cache a page that a mapping can use. A partly written one is read first.
 func addsPage(in *fuse.WriteIn, direct bool) bool { return !direct && int(in.Size) >= os.Getpagesize() }
 
+// addPageLocked notes that a page is cached that a mapping can use.
+func (f *cachedFile) addPageLocked() {
+	f.paged = true
+	f.bare = false
+}
+
 // guardAppend is called before an append is executed. Whatever the status, the caller calls done afterwards,
 // and tells it whether all pages were dropped after the append.
 func (b *bridge) guardAppend(cancel <-chan struct{}, in *fuse.WriteIn, n machine.Ino, direct bool) (done func(emptied bool), status fuse.Status) {
@@ -88,7 +94,8 @@ func (b *bridge) guardAppend(cancel <-chan struct{}, in *fuse.WriteIn, n machine
 	f := p.fileLocked(n)
 	g := &appendGuard{expected: sized(in.Offset, int(in.Size)), began: p.events.Add(1), drops: f.bare && addsPage(in, direct)}
 	f.guards = append(f.guards, g)
-	changeable := len(f.mappers) > 0 && !f.unused && !f.bare
+	f.paged = f.paged || addsPage(in, direct)
+	changeable := len(f.mappers) > 0 && f.paged && !f.unused && !f.bare
 	p.mu.Unlock()
 	done = func(emptied bool) { p.endAppend(f, g, emptied) }
 	if !changeable { // filled reports the padding of the pages that are fetched from now on
@@ -129,7 +136,7 @@ func (b *bridge) checkPlace(ctx context.Context, f *cachedFile, g *appendGuard, 
 		return false, nil
 	case a.Size < offset:
 		g.markStale(span{a.Size, math.MaxInt64})
-	case direct, f.size > offset: // it puts no bytes into a page, or a refresh has dropped that since
+	case direct, min(f.size, f.most) > offset: // it puts no bytes into a page, or a refresh has dropped that since
 		return false, nil
 	default:
 		g.markStale(g.expected)

@@ -45,6 +45,13 @@ func mapFile(t *testing.T, f *os.File, size int) []byte {
 	return mapping
 }
 
+// cachePage makes an empty file one that has had a page, so that its appends are checked.
+func cachePage(t *testing.T, f *os.File) {
+	_, err := f.Write(make([]byte, os.Getpagesize()))
+	require.NoError(t, err)
+	require.NoError(t, f.Truncate(0))
+}
+
 // The append lands inside the changed page, which still has the bytes that were cut off.
 func TestChangedMappingDoesNotOverwriteAnAppend(t *testing.T) {
 	for name, open := range appenders {
@@ -216,6 +223,48 @@ func TestChangedMappingDoesNotMoveAnAppend(t *testing.T) {
 	}
 }
 
+// A page fault has lowered the kernel's size, and no attributes have told it that.
+func TestChangedMappingDoesNotMoveAnAppendAfterATruncation(t *testing.T) {
+	for name, open := range appenders {
+		t.Run(name, func(t *testing.T) {
+			here, there := sharedFile(t)
+			require.NoError(t, os.WriteFile(there, bytes.Repeat([]byte("x"), 20000), 0o600))
+			f, appender := openFile(t, here, os.O_RDWR), open(t, here)
+			page := mapPage(t, f)
+			require.NoError(t, os.Truncate(there, 3))
+			page.load()
+			time.Sleep(50 * time.Millisecond) // lowering the size drops the page once more
+			page.load()
+			_, err := f.WriteAt([]byte("y"), 1)
+			require.NoError(t, err)
+			require.NoError(t, f.Sync())
+			page.store('B')
+			appendSynced(t, appenders["open"](t, there), "--")
+			appendSynced(t, appender, "hello")
+			require.NoError(t, f.Sync())
+			require.Equal(t, "Byx--hello", readFile(t, there))
+		})
+	}
+}
+
+// So they need no cluster.
+func TestAppendsToAFileWithoutPagesAskForNothing(t *testing.T) {
+	for name, open := range appenders {
+		t.Run(name, func(t *testing.T) {
+			var calls atomic.Int64
+			here := filepath.Join(mounted(t, afterAttr{newEngines(t, 1)[0], func() { calls.Add(1) }}), "log")
+			openFile(t, here, os.O_RDWR|os.O_CREATE)
+			appender := open(t, here)
+			calls.Store(0)
+			for range 3 {
+				_, err := appender.WriteString("line\n")
+				require.NoError(t, err)
+			}
+			require.Zero(t, calls.Load())
+		})
+	}
+}
+
 // This is what fdopen(mkstemp(name), "a") does. Each call of Attr would commit the earlier appends.
 func TestAppendsToAFileThatMayBeMappedAreBatched(t *testing.T) {
 	const appends = 200
@@ -228,6 +277,7 @@ func TestAppendsToAFileThatMayBeMappedAreBatched(t *testing.T) {
 			f := openFile(t, here, os.O_RDWR|os.O_CREATE)
 			_, err := unix.FcntlInt(f.Fd(), unix.F_SETFL, unix.O_APPEND)
 			require.NoError(t, err)
+			cachePage(t, f)
 			line := strings.Repeat("x", size-1) + "\n"
 			for range 2 { // the second time, the kernel's size is too large
 				calls.Store(0)
@@ -252,7 +302,7 @@ func TestAppendsBesideAnotherHostAreBatched(t *testing.T) {
 	here := filepath.Join(mounted(t, afterAttr{fs[0], func() { calls.Add(1) }}), "log")
 	there := filepath.Join(mounted(t, fs[1]), "log")
 	require.NoError(t, os.WriteFile(here, nil, 0o600))
-	openFile(t, here, os.O_RDWR)
+	cachePage(t, openFile(t, here, os.O_RDWR))
 	local, remote := appenders["fcntl"](t, here), appenders["open"](t, there)
 	calls.Store(0)
 	for range appends {

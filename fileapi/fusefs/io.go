@@ -94,7 +94,9 @@ func (b *bridge) writeAt(cancel <-chan struct{}, in *fuse.WriteIn, h *handle, p 
 
 // Fsync makes a file durable.
 func (b *bridge) Fsync(cancel <-chan struct{}, in *fuse.FsyncIn) fuse.Status {
-	return b.do(&in.InHeader, cancel, b.open.get(in.Fh).Sync)
+	h := b.open.get(in.Fh)
+	b.pages.endSeries(h.ino)
+	return b.do(&in.InHeader, cancel, h.Sync)
 }
 
 // Fallocate makes a file longer, or holes in it.

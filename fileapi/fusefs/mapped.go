@@ -82,8 +82,23 @@ func (p *pages) mayBeMapped(f *cachedFile, extra ...uint32) bool {
 	}
 }
 
-// confirmedSize is the size that a file had at a version of its data.
-type confirmedSize struct{ size, data uint64 }
+// confirmedFor is how long one look at the size serves a series of changed pages.
+const confirmedFor = 100 * time.Millisecond
+
+// confirmedSize is a size that a file had at a time.
+type confirmedSize struct {
+	size uint64
+	at   time.Time
+}
+
+// endSeries is called for an fsync or a close. Another host may truncate the file before its next pages are written.
+func (p *pages) endSeries(n machine.Ino) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if f := p.files[n]; f != nil {
+		f.confirmed = confirmedSize{}
+	}
+}
 
 // writeBack writes the pages that a mapping has changed.
 func (b *bridge) writeBack(cancel <-chan struct{}, in *fuse.WriteIn, h *handle, pages []byte) (uint32, fuse.Status) {
@@ -127,7 +142,8 @@ func (b *bridge) endWithinFile(ctx context.Context, n machine.Ino, end uint64) u
 	f := p.fileLocked(n)
 	last := f.confirmed
 	p.mu.Unlock()
-	if end <= last.size && p.shared.OnlyChangedHereSince(ctx, n, last.data) {
+	now := time.Now()
+	if end <= last.size && now.Sub(last.at) < confirmedFor {
 		return end
 	}
 	a, err := b.fs.Attr(ctx, n)
@@ -135,7 +151,7 @@ func (b *bridge) endWithinFile(ctx context.Context, n machine.Ino, end uint64) u
 		return end
 	}
 	p.mu.Lock()
-	f.confirmed = confirmedSize{a.Size, a.Data}
+	f.confirmed = confirmedSize{a.Size, now}
 	p.mu.Unlock()
 	return min(end, a.Size)
 }

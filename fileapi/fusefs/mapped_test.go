@@ -6,23 +6,30 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sys/unix"
 )
 
-// The first write-back has found the old size, and may have got a lease.
+// The first write-back has found the old size.
 func TestWriteBackRightAfterAnotherDoesNotUndoATruncation(t *testing.T) {
-	for _, syncs := range []int{1, 20} {
+	for name, write := range map[string]func(*os.File) error{
+		"fsync": (*os.File).Sync,
+		"close": func(f *os.File) error {
+			fd, err := unix.Dup(int(f.Fd()))
+			require.NoError(t, err)
+			return unix.Close(fd)
+		},
+	} {
 		here, there := sharedFile(t)
 		require.NoError(t, os.WriteFile(there, []byte("xxxxxxxx"), 0o600))
 		f := openFile(t, here, os.O_RDWR)
 		page := mapPage(t, f)
-		for range syncs {
-			page.store('A')
-			require.NoError(t, f.Sync())
-		}
+		page.store('A')
+		require.NoError(t, write(f), name)
+		require.Equal(t, "Axxxxxxx", readFile(t, there), name)
 		page.store('B')
 		require.NoError(t, os.Truncate(there, 3))
 		require.NoError(t, f.Sync())
-		require.Equal(t, "Bxx", readFile(t, there))
+		require.Equal(t, "Bxx", readFile(t, there), name)
 	}
 }
 

@@ -68,6 +68,7 @@ func (b *bridge) Create(cancel <-chan struct{}, in *fuse.CreateIn, name string, 
 // Flush is one close(2).
 func (b *bridge) Flush(cancel <-chan struct{}, in *fuse.FlushIn) fuse.Status {
 	h := b.open.get(in.Fh)
+	b.pages.endSeries(h.ino)
 	return b.do(&in.InHeader, cancel, func(ctx context.Context) error {
 		err := h.Flush(ctx, in.LockOwner)
 		if err == nil && h.flushed(in.LockOwner) {

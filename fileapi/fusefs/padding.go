@@ -138,7 +138,7 @@ func (p *pages) filled(ino machine.Ino, in *fuse.ReadIn, n int, began ticket) re
 	for lowered := false; ; lowered = true {
 		p.awaitResizesLocked(f)
 		f.fills++
-		f.bare = false
+		f.addPageLocked()
 		if f.guards.outdate(in.Offset, n, began) {
 			return readAgain
 		}
@@ -286,7 +286,9 @@ func (p *pages) unpad(ino machine.Ino, in *fuse.WriteIn, n int, direct bool) {
 	p.grewLocked(f, end, appends)
 	if !appends && !direct {
 		f.guards.renewed(in.Offset, n, p.events.Load())
-		f.bare = f.bare && !addsPage(in, direct)
+	}
+	if !appends && addsPage(in, direct) {
+		f.addPageLocked()
 	}
 	f.write = p.newReply(&in.InHeader, end) // reads that end before it wait from here on
 	f.overtaken = false

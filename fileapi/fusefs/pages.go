@@ -61,6 +61,7 @@ type cachedFile struct {
 	guards   appendGuards
 	checking sync.Mutex // held by checkPlace, for which the writes of mappings wait
 	agreed   uint64     // a version of the data at which the kernel had the true size; 0: none
+	paged    bool       // the kernel has ever had a page that a mapping can use
 	bare     bool       // an append has dropped the pages, and a mapping can use none that was added since
 
 	// See wrote.
@@ -361,6 +362,7 @@ func (p *pages) opened(n machine.Ino) {
 		f.padLocked(0)
 		f.writable = true
 		f.mappers = []uint32{0}
+		f.addPageLocked()
 	}
 	f.opens++
 }
