@@ -89,7 +89,12 @@ func (r *rehearsal) likely(s span) (spans []span) {
 		add(r.p.OfRange, string(r.p.rangeKey(r)))
 		add(r.p.OfKey, string(r.call.Key))
 	}
-	return spans
+	first := string(r.p.FirstKey)
+	if s.lo[:KeySize] == first {
+		add(r.p.OfFirst, first)
+		add(r.p.OfKey, first)
+	}
+	return joined(spans)
 }
 
 // NS implements [store.Reader].

@@ -27,6 +27,10 @@ var protocol = &intent.Protocol{
 	Waiting:  touchWhileWaiting,
 	OfRange:  []store.Col{machine.ColLayout, machine.ColCopy, machine.ColNewest, machine.ColPendingUsage, machine.ColSession},
 	OfKey:    []store.Col{machine.ColInode, machine.ColEntry, machine.ColLease, machine.ColLock},
+	OfFirst: []store.Col{
+		machine.ColFS, machine.ColSession, machine.ColCopies, machine.ColUser,
+		machine.ColNewest, machine.ColTrashTime, machine.ColOrphanEpoch, machine.ColCompaction,
+	},
 }
 
 // ofInode reports whether a column's rows belong to the inode of their key.

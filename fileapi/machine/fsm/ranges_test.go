@@ -170,6 +170,12 @@ func TestQueriesOfCommandsAcrossRanges(t *testing.T) {
 		count := func(command func()) int { return e.during(command, func(int) {}) }
 		assert.LessOrEqual(t, count(func() { tryLock(0) }), 4, "a lock that is taken")
 		assert.LessOrEqual(t, count(func() { require.NoError(t, e.move(e.a, "moved", e.b)) }), 7, "a rename")
+		e.make(e.a, "moved", machine.TypeFile, 0o666)
+		assert.LessOrEqual(t, count(func() { require.NoError(t, e.move(e.a, "moved", e.b)) }), 7, "a rename that replaces a file")
+		assert.LessOrEqual(t, count(func() { require.NoError(t, e.remove(e.b, "moved", false)) }), 7, "a removal")
+		e.make(e.a, "up", machine.TypeFile, 0o666)
+		assert.LessOrEqual(t, count(func() { require.NoError(t, e.move(e.a, "up", machine.Root)) }), 5, "a rename into the root")
+		assert.LessOrEqual(t, count(func() { require.NoError(t, e.remove(machine.Root, "up", false)) }), 5, "a removal from the root")
 	})
 }
 
