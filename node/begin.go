@@ -64,6 +64,7 @@ func (n *Node) openClients(writer uint32) {
 	n.rows = meta.NewClient(n.fabric, n.root, sessions, n.tasks, n.opts.Machines...)
 	n.rows.Killpoint = n.opts.Killpoint
 	n.rows.Host = n.host
+	n.onClose(func() error { n.tasks.Close(); return nil })
 	n.jobs = dispatch.Start(n.fabric, view, n.meta, n.rows)
 	n.onClose(func() error { n.jobs.Close(); return nil })
 	n.peers = peers.New(n.fabric, writer, n.nodes)

@@ -40,6 +40,9 @@ type Tasks interface {
 	End(task uint64)
 	// State asks the task's node. The answer is a hint: nothing may depend on it for safety.
 	State(ctx context.Context, task uint64) TaskState
+	// Background runs cleanup that no reply depends on, and may skip it. Its context has the values
+	// of ctx, and ends when the node stops.
+	Background(ctx context.Context, cleanup func(context.Context))
 }
 
 // TaskState is what one node can tell of another's task.
@@ -65,3 +68,8 @@ func (UntrackedTasks) End(uint64) {}
 
 // State implements [Tasks].
 func (UntrackedTasks) State(context.Context, uint64) TaskState { return TaskRunning }
+
+// Background implements [Tasks]. It returns after the cleanup.
+func (UntrackedTasks) Background(ctx context.Context, cleanup func(context.Context)) {
+	cleanup(context.WithoutCancel(ctx))
+}

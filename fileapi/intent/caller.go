@@ -90,7 +90,18 @@ func (c *caller) complete(h holder, locks []span) error {
 	if err := c.finish(&finish{h.id, changes, true}, d.locks); err != nil {
 		return err
 	}
-	return c.do(h.home, opForget, &forget{h}, nil)
+	c.forget(h)
+	return nil
+}
+
+// forget removes a decision that all ranges have applied. No request waits for that, and if it fails, a sweep does it.
+func (c *caller) forget(h holder) {
+	c.call.Tasks.Background(c.ctx, func(ctx context.Context) {
+		ctx, cancel := context.WithTimeout(ctx, cleanupTime)
+		defer cancel()
+		later := &caller{ctx: ctx, p: c.p, call: c.call}
+		_ = later.do(h.home, opForget, &forget{h}, nil)
+	})
 }
 
 // decision returns an attempt's decision. It is nil if there is none, or none any more.

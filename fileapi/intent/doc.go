@@ -11,7 +11,7 @@
 //  3. Commit. The home runs the command with these rows. Its own rows change at once, and the changes to the
 //     others are stored as the decision. This entry has the command's name, so it takes effect once.
 //  4. Finish. Each other range applies its changes and removes the intent.
-//  5. Forget. The home removes the decision.
+//  5. Forget. The home removes the decision. The reply does not wait for this step.
 //
 // The rehearsal is only a guess. If the commit needs another row, the coordinator goes back to step 1 and keeps its locks.
 //

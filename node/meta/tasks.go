@@ -27,6 +27,10 @@ const (
 type Tasks struct {
 	fabric fabric.Fabric
 
+	open     context.Context // ends with Close
+	close    context.CancelFunc
+	cleanups sync.WaitGroup
+
 	mu      sync.Mutex
 	counter uint64
 	running map[uint64]bool
@@ -35,8 +39,33 @@ type Tasks struct {
 // NewTasks begins to answer other nodes. Call it early: until then, they wait for the locks of the previous process.
 func NewTasks(f fabric.Fabric) *Tasks {
 	t := &Tasks{fabric: f, counter: rand.Uint64(), running: map[uint64]bool{}}
+	t.open, t.close = context.WithCancel(context.Background())
 	rpc.MetaTaskState.Handle(f, t.serve)
 	return t
+}
+
+// Close cancels the cleanups, and waits for them.
+func (t *Tasks) Close() {
+	t.mu.Lock()
+	t.close()
+	t.mu.Unlock()
+	t.cleanups.Wait()
+}
+
+// Background implements [store.Tasks].
+func (t *Tasks) Background(ctx context.Context, cleanup func(context.Context)) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.open.Err() != nil {
+		return
+	}
+	t.cleanups.Go(func() {
+		ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+		defer cancel()
+		stop := context.AfterFunc(t.open, cancel)
+		defer stop()
+		cleanup(ctx)
+	})
 }
 
 // Begin implements [store.Tasks].

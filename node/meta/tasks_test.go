@@ -1,12 +1,16 @@
 package meta
 
 import (
+	"context"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/internal/capacity"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
@@ -60,5 +64,29 @@ func TestTasksOfNodesThatJoinedAfterARecovery(t *testing.T) {
 			owner.End(task)
 			require.Equal(t, store.TaskEnded, asker.State(t.Context(), task))
 		}
+	})
+}
+
+func TestCleanupOutlivesItsRequestAndEndsWithTheNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		node := fabric.NewNetwork().Join(1)
+		defer node.Close()
+		tasks := NewTasks(node)
+		request, reply := context.WithCancel(capacity.WithReserve(t.Context()))
+		var ended atomic.Bool
+		tasks.Background(request, func(ctx context.Context) {
+			assert.True(t, capacity.UsesReserve(ctx))
+			<-ctx.Done()
+			time.Sleep(time.Second)
+			ended.Store(true)
+		})
+		reply()
+		time.Sleep(time.Minute)
+		require.False(t, ended.Load())
+
+		tasks.Close()
+		require.True(t, ended.Load())
+		tasks.Background(t.Context(), func(context.Context) { t.Error("a cleanup began after Close") })
+		synctest.Wait()
 	})
 }

@@ -20,6 +20,7 @@ import (
 
 // trackedTasks answer after a delay, or report silence then.
 type trackedTasks struct {
+	store.UntrackedTasks
 	delay   time.Duration
 	silent  bool
 	last    atomic.Uint64
@@ -238,4 +239,33 @@ func TestCrowdGetsPastAnAbandonedIntent(t *testing.T) {
 			})
 		})
 	}
+}
+
+// skippedCleanups are the tasks of a node that stops after each reply.
+type skippedCleanups struct {
+	store.UntrackedTasks
+	count int
+}
+
+func (s *skippedCleanups) Background(context.Context, func(context.Context)) { s.count++ }
+
+func TestDecisionThatIsLeftDelaysNothingAndIsSwept(t *testing.T) {
+	inRanges(t, func(t *testing.T, e *ranged) {
+		n := e.make(e.a, "file", machine.TypeFile, 0o666)
+		e.writeText(n, 0, "text")
+		skipped := &skippedCleanups{}
+		e.host.tasks = skipped
+		began := time.Now()
+		require.NoError(t, e.move(e.a, "file", e.b))
+		require.NoError(t, e.move(e.b, "file", e.a))
+		require.Equal(t, 2, skipped.count)
+		require.Zero(t, time.Since(began))
+
+		e.host.tasks = nil
+		time.Sleep(time.Minute)
+		e.announce(e.first)
+		e.reap()
+		require.Equal(t, []string{"file"}, e.names(e.a), "the sweep applied a decision again")
+		require.Empty(t, e.names(e.b))
+	})
 }
