@@ -138,10 +138,8 @@ late=(./server/... ./test/docs ./test/layers ./test/offsite)
 
 # The stages of test-all, which takes hours. STAGES selects some of them.
 stage_e2e() {
-	step e2e e2e -long -nfs-guest -rebuild 1024 -movement 2048 &
-	CGO_ENABLED=1 step build-race compile -race ./...
-	static_checks
-	wait
+	static_checks # not beside the tests: even at a low priority, they delay those that check latencies
+	step e2e e2e -long -nfs-guest -rebuild 1024 -movement 2048
 }
 stage_race() {
 	step race racetest -timeout=2h $(except ./test/e2e ./test/console ./test/kubernetes) &
