@@ -81,8 +81,10 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 		return nil, errors.New("this host cannot run any of the selected nemeses: choose others, or provide what they need")
 	}
 	r.say("seed %d: starting six nodes in %s", o.Seed, o.Dir)
+	// An upgrade injects no disk fault, and on a small host loop devices double the latencies that it checks.
+	onlyUpgrades := len(r.Nemeses) == 1 && r.Nemeses[0].Needs == nemesis.Previous
 	r.cluster, err = testproc.Start(ctx, testproc.Options{
-		Binary: o.Binary, Dir: o.Dir, Power: host.needs[nemesis.Disks] == "", Network: host.needs[nemesis.Network] == "",
+		Binary: o.Binary, Dir: o.Dir, Power: host.has(nemesis.Disks) && !onlyUpgrades, Network: host.needs[nemesis.Network] == "",
 		Clock: true, Previous: previous,
 		Settings: []string{"down_out: " + nemesis.DownOut.String()},
 	})
