@@ -25,7 +25,8 @@ type Protocol struct {
 	// OfRange are the columns that most requests read under their range's key, and OfKey those that they read
 	// under each key that they use. A rehearsal reads them together, to save round trips.
 	OfRange, OfKey []store.Col
-	// OfFirst are the columns with a few small rows under FirstKey. A rehearsal reads them all with the first that it needs.
+	// OfFirst are the columns that many requests read under FirstKey. A rehearsal that needs one row there
+	// also reads the first rows of each.
 	OfFirst []store.Col
 
 	// Run applies a command of the machine, and Answer answers a query.

@@ -92,7 +92,6 @@ func (r *rehearsal) likely(s span) (spans []span) {
 	first := string(r.p.FirstKey)
 	if s.lo[:KeySize] == first {
 		add(r.p.OfFirst, first)
-		add(r.p.OfKey, first)
 	}
 	return joined(spans)
 }

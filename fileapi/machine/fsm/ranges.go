@@ -28,7 +28,7 @@ var protocol = &intent.Protocol{
 	OfRange:  []store.Col{machine.ColLayout, machine.ColCopy, machine.ColNewest, machine.ColPendingUsage, machine.ColSession},
 	OfKey:    []store.Col{machine.ColInode, machine.ColEntry, machine.ColLease, machine.ColLock},
 	OfFirst: []store.Col{
-		machine.ColFS, machine.ColSession, machine.ColCopies, machine.ColUser,
+		machine.ColFS, machine.ColInode, machine.ColSession, machine.ColCopies, machine.ColUser,
 		machine.ColNewest, machine.ColTrashTime, machine.ColOrphanEpoch, machine.ColCompaction,
 	},
 }
