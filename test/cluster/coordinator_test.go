@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -74,4 +75,53 @@ func testLocksOfACrashedNodeEndAtOnce(t *testing.T) {
 		resume <- struct{}{}
 		require.NoError(t, <-renamed, fate)
 	}
+}
+
+// decisionCounter is the machine of filesystems, with a query for the number of decisions in a range.
+type decisionCounter struct{ *fsm.Machine }
+
+const countDecisions = "count decisions"
+
+func (m decisionCounter) Read(rd store.Reader, query []byte) ([]byte, error) {
+	if string(query) != countDecisions {
+		return m.Machine.Read(rd, query)
+	}
+	it, err := rd.Iter(files.ColDecisions, nil, nil)
+	if err != nil {
+		return nil, err
+	}
+	var n byte
+	for it.Next() {
+		n++
+	}
+	return []byte{n}, it.Close()
+}
+
+func TestNodeRemovesDecisionsWithoutASweep(t *testing.T) {
+	inVirtualTime(t, testNodeRemovesDecisionsWithoutASweep)
+}
+
+func testNodeRemovesDecisionsWithoutASweep(t *testing.T) {
+	c := testcluster.Start(t, testcluster.Options{
+		Zones: 3, Nodes: 1,
+		Machines: func() []store.Machine { return []store.Machine{decisionCounter{fsm.New()}} },
+	})
+	rows := c.Node("a1").Store()
+	fs := makeSplitFilesystem(t, c.Node("a1"))
+	time.Sleep(5 * time.Second) // for the group to apply the splits
+	from, to := fs.dirs[1], fs.dirs[2]
+	client := files.NewClient(rows, fs.ns)
+
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	_, err := client.Make(ctx, &files.Make{Caller: fs.who, Dir: from, Name: "file", Type: files.TypeFile})
+	require.NoError(t, err)
+	_, err = client.Rename(ctx, &files.Rename{Caller: fs.who, Dir: from, Name: "file", ToDir: to, ToName: "file"})
+	require.NoError(t, err)
+	cancel()
+
+	time.Sleep(time.Second)
+	count, err := rows.Ask(t.Context(), fs.ns, from.Key(), []byte(countDecisions))
+	require.NoError(t, err)
+	require.Equal(t, []byte{0}, count)
 }
