@@ -138,7 +138,7 @@ late=(./server/... ./test/docs ./test/layers ./test/offsite)
 
 # The stages of test-all, which takes hours. STAGES selects some of them.
 stage_e2e() {
-	static_checks # not beside the tests: even at a low priority, they delay those that check latencies
+	static_checks # first: even at a low priority, they would delay TestRollingUpgrade
 	step e2e e2e -long -nfs-guest -rebuild 1024 -movement 2048
 }
 stage_race() {
