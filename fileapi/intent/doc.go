@@ -28,7 +28,8 @@
 //
 // An intent names its home. Whoever has waited [Protocol.Patience] for one asks the home to decide. The home returns the
 // decision if it has one. Otherwise it records an abort, which rejects a commit that is still on its way. Then the
-// waiter finishes. [Protocol.Sweep] does the same for intents that nobody waits for. No step depends on a clock for safety.
+// waiter finishes. [Protocol.Sweep] does the same for intents that nobody waits for, and removes the decisions that
+// are left. No step depends on a clock for safety.
 //
 // Attempts and reservations are numbered by [store.Tasks]. A waiter that learns that the task in its way has ended, as
 // after the crash of a process, ends the intent or removes the reservation at once. A silent node's reservation expires.

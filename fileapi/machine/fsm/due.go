@@ -8,7 +8,7 @@ import (
 )
 
 // splitReapEvery is how often a filesystem that was split is reaped at least, in milliseconds. That
-// resolves the intents that a crash has left and no request has met.
+// resolves the intents that a crash has left and no request has met, and removes leftover decisions.
 const splitReapEvery = 3600_000
 
 func readReapDue(_ *machine.AskReapDue, v view) (machine.Wirer, error) {
