@@ -66,6 +66,8 @@ func (p *pool) do(ctx context.Context, q *post) error {
 	case slots <- struct{}{}:
 		defer func() { <-slots }()
 	case <-ctx.Done():
+	}
+	if ctx.Err() != nil { // also if a slot was free at the same time
 		return broken(q.node, ctx.Err())
 	}
 	if c := p.take(q.node); c != nil {

@@ -117,3 +117,19 @@ func TestPoolClosesTheSpareConnectionsOfABurst(t *testing.T) {
 	require.Len(t, p.idle, 1)
 	require.EqualValues(t, 3, dials.Load())
 }
+
+func TestPoolSendsNothingAfterCancellation(t *testing.T) {
+	var served atomic.Int64
+	p, s, dials := poolAt(t, func(http.ResponseWriter, *http.Request) { served.Add(1) })
+	gone, cancel := context.WithCancel(t.Context())
+	cancel()
+	const rounds = 50
+	for range rounds {
+		_, err := postTo(t.Context(), p, s, nil)
+		require.NoError(t, err)
+		_, err = postTo(gone, p, s, nil)
+		require.ErrorAs(t, err, new(*brokenError))
+	}
+	require.EqualValues(t, rounds, served.Load())
+	require.EqualValues(t, 1, dials.Load(), "a canceled call cost a connection")
+}
