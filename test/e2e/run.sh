@@ -26,7 +26,7 @@ unshare --net true 2>/dev/null || lanes=1
 # The longest tests start first, so that none of them runs alone at the end.
 longest='^Test(ChaosCommand|Kill|Clients|VolumeClients|S3Scripts|AWSScripts)$'
 # These tests check rates, latencies and timeouts, so each runs alone, after the others.
-alone=(TestCSITakeover TestFiles TestNFSGuest TestPackageUnderSystemd TestVolumeLimits TestRollingUpgrade)
+alone=(TestCSITakeover TestFiles TestNFSGuest TestPackageUnderSystemd TestVolumeLimits TestVolumeMapFaults TestRollingUpgrade)
 names=$("$1" -test.list '^Test' | grep -vxF "$(printf '%s\n' "${alone[@]}")")
 status=0
 { grep -E "$longest" <<<"$names"; grep -vE "$longest" <<<"$names"; } | xargs -P $lanes -I{} bash -c 'one "$@"' bash {} "$@" || status=1
