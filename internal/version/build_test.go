@@ -25,5 +25,14 @@ func TestCheckNamesTheReleaseToUse(t *testing.T) {
 	require.NoError(t, r.Check("1.0.0", 3, ""))
 	require.NoError(t, r.Check("1.0.0", 4, ""))
 	require.ErrorContains(t, r.Check("1.0.0", 5, "1.1.0"), "install cairn 1.1.0 or later")
-	require.ErrorContains(t, r.Check("1.0.0", 2, ""), "upgrade to cairn "+firstRelease+" first")
+	require.ErrorContains(t, r.Check("1.0.0", 2, ""), "stop all nodes, install cairn 1.0.0 on each")
+}
+
+func TestSupportedBuilds(t *testing.T) {
+	for _, build := range []string{Previous, Release, Build, "0.3.0+0123456789ab.dirty", "0.10.0", "1.0.0"} {
+		require.True(t, Supported(build), build)
+	}
+	for _, build := range []string{"", "dev", "d3c8829", "123456789012", "0.2.0", "0.2.0+d528cad70000"} {
+		require.False(t, Supported(build), build)
+	}
 }

@@ -1,64 +1,69 @@
 // Package version has the two versions of Cairn: the release, and the cluster version that says
 // which stored and wire formats the nodes of a cluster may write.
 //
-// A binary knows the cluster versions from [Min] to [Max], and reads the formats of all of them.
-// The root Raft group holds the active one. It only grows, by `cairn upgrade finalize`, when every
-// member knows the new one. Until then a node can go back to the binary that it had.
+// A binary runs at the cluster versions from [Min] to [Max], and reads what any release has stored.
+// The root Raft group holds the active version. It only grows, by `cairn upgrade finalize`, when every
+// member knows the new one. Until then a node can go back to the binary that it had. A cluster below
+// Min is raised to Max when it starts; see docs/internals/old-data.md.
 //
 // # Adding a format
 //
-// Add a constant and raise Max. Make the format a new command, field or method, and send it only
-// at that version: a state machine implements [Gated], and other code calls root.Client.Require.
-// Applying a log entry never looks at a version, so all replicas switch at the same entry: the
-// first one in the new format. Min stays at or below the Max of the previous release.
+// Make the format a new command, field or method, and send it only at the version of the next
+// release: a state machine implements [Gated], and other code calls root.Client.Require. Applying a
+// log entry never looks at a version, so all replicas switch at the same entry: the first one in the
+// new format. After a release, Min becomes its Max, and the checks for that version are deleted.
 package version
 
 import (
 	"fmt"
+	"strings"
+
+	"golang.org/x/mod/semver"
 
 	"github.com/cairn-storage/cairn/store"
 )
 
-// Release is the semantic version of this source.
-const Release = "0.3.0"
+const (
+	// Release is the semantic version of this source.
+	Release = "0.4.0"
+	// Previous is the release before it, and the oldest whose programs work with this one.
+	Previous = "0.3.0"
+)
 
 // Cluster is a cluster version. The numbers are stored.
 type Cluster uint32
 
 const (
-	// Baseline is the first version that can be upgraded one node at a time. A cluster of the
-	// release before it stores 1, and is at Baseline once its nodes have restarted.
+	// Baseline is the first version that can be upgraded one node at a time.
 	Baseline Cluster = 2
-	// V3 adds revocable join tokens, rotation of the CA, unnamed temporary files, quota tallies,
-	// ranges that split and move, and packs.
+	// V3 is the newest version of release 0.2.0.
 	V3 Cluster = 3
-	// V4 adds the formats of release 0.3.0, which docs/reference/older-versions.md lists.
+	// V4 has the formats of release 0.3.0.
 	V4 Cluster = 4
+	// V5 has the formats of release 0.4.0.
+	V5 Cluster = 5
 )
 
-// The range that this binary knows.
+// The range that this binary runs at.
 const (
-	Min = Baseline
-	Max = V4
+	Min = V4
+	Max = V5
 )
 
-const (
-	// BaselineRelease is the first release that knew [Baseline].
-	BaselineRelease = "0.2.0"
-	// firstRelease is the first release that knew [Min].
-	firstRelease = BaselineRelease
-)
+// BaselineRelease is the first release that knew [Baseline].
+const BaselineRelease = "0.2.0"
 
-// Active returns the version of a cluster that stores a number.
-func Active(stored uint32) Cluster { return max(Cluster(stored), Baseline) }
+// Active returns the version of a cluster that stores a number. The first release stored 1 or
+// nothing, and its formats are those of version 2.
+func Active(stored uint32) Cluster { return max(Cluster(stored), 2) }
 
-// Gated is a state machine with commands that a cluster at [Baseline] must not have in its logs.
+// Gated is a state machine with commands that a cluster at [Min] must not have in its logs.
 type Gated interface {
 	// Requires returns the version that introduced a command, or 0. It is called for every command.
 	Requires(cmd []byte) Cluster
 }
 
-// Reason marks the error of [NotFinalized].
+// Reason marks the errors of this package.
 const Reason = "cluster-version"
 
 // NotFinalized is the error for something that needs a later version than the active one.
@@ -68,6 +73,12 @@ func NotFinalized(op string, need, active Cluster) error {
 		Err:  fmt.Errorf("it needs cluster version %d, and the cluster is at %d", need, active),
 		Hint: "upgrade all nodes, then run `cairn upgrade finalize`",
 	}
+}
+
+// Supported reports whether a program of the given [Build] is of release [Previous] or later.
+// The first release names only a revision.
+func Supported(build string) bool {
+	return strings.Contains(build, ".") && semver.Compare("v"+build, "v"+Previous) >= 0
 }
 
 // Range is the cluster versions that a binary knows.
@@ -83,7 +94,7 @@ func (r Range) Check(build string, active Cluster, release string) error {
 		e.Hint = fmt.Sprintf("install cairn %s or later; a finalized upgrade cannot be undone", release)
 	case r.Min > active:
 		e.Err = fmt.Errorf("the cluster is at version %d, and cairn %s needs at least version %d", active, build, r.Min)
-		e.Hint = fmt.Sprintf("upgrade to cairn %s first, and run `cairn upgrade finalize`", firstRelease)
+		e.Hint = fmt.Sprintf("stop all nodes, install cairn %s on each, and start them", build)
 	default:
 		return nil
 	}
