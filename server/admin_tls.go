@@ -79,21 +79,10 @@ func (s *Server) adminTLS() (*tls.Config, error) {
 	return &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: []string{"http/1.1"}, GetCertificate: issued.get}, nil
 }
 
-// allowsAdminHTTP reports whether other hosts may send the node's token without TLS.
-func (s *Server) allowsAdminHTTP() bool {
-	if choice := s.cfg.Settings.AdminHTTP; choice != "" {
-		return choice == config.Allow
-	}
-	return !s.node.RequiresAdminTLS()
-}
-
 // report adds the services' part to the node's report. It is called once all have started.
 func (s *Server) report(r *pb.ReportReply) {
 	for name, cert := range s.certs {
 		r.CertificateStart[name], r.CertificateExpiry[name] = cert.NotBefore().Unix(), cert.NotAfter().Unix()
-	}
-	if s.admin != nil {
-		r.PlainAdminFrom = s.admin.PlainClient()
 	}
 	s.reportJournals(r)
 	s.reportListeners(r)

@@ -38,14 +38,10 @@ func (s *Server) reportListeners(r *pb.ReportReply) {
 	add("files", s.files.Bound(), health.TLSRequired, "access key")
 	add("nfs", s.files.NFS.Bound, health.TLSNone, "client address, for exports only")
 	if s.admin != nil {
-		tls := health.TLSRemote
 		authentication := "access key, token or console session"
-		if s.allowsAdminHTTP() {
-			tls = health.TLSOptional
-		}
 		if s.admin.Open() {
 			authentication = "none"
 		}
-		add("admin", strings.TrimPrefix(s.admin.URL(), "http://"), tls, authentication)
+		add("admin", strings.TrimPrefix(s.admin.URL(), "http://"), health.TLSRemote, authentication)
 	}
 }

@@ -53,8 +53,7 @@ type Config struct {
 	// AdminTLS replaces the certificate that the cluster's CA gives the admin API.
 	AdminTLS TLS `koanf:"admin_tls"`
 
-	// AdminHTTP is [Allow], [Deny], or empty for the cluster's default: whether other hosts may send
-	// the node's token to the admin API without TLS.
+	// AdminHTTP is "deny" or empty, which mean the same.
 	AdminHTTP string `koanf:"admin_http"`
 
 	// NBDTLS encrypts NBD and tells users apart. Without it, whoever reaches NBD may
@@ -153,7 +152,6 @@ type Config struct {
 	// It is no setting: only tests of upgrades use it.
 	MaxVersion version.Cluster `koanf:"-"`
 
-	formerBootstrap             bool     // see FormerBootstrap
 	anyRegion, anyName, anyZone bool     // Complete found no Region, Name or Zone
 	given                       []string // see Given
 }
@@ -253,13 +251,3 @@ func (c *Config) Adopt(name, zone string) {
 		c.Zone = zone
 	}
 }
-
-// The values of AdminHTTP.
-const (
-	Allow = "allow"
-	Deny  = "deny"
-)
-
-// FormerBootstrap reports whether Found was set by its name in the first release. Programs written
-// for that release expect an admin API without TLS.
-func (c *Config) FormerBootstrap() bool { return c.formerBootstrap }

@@ -77,11 +77,7 @@ var descriptions = map[string]description{
 		unset:   "a certificate from the cluster's CA",
 	},
 	"admin_tls.key": {summary: "PEM private key file of the admin API's certificate"},
-	"admin_http": {
-		summary: "whether other hosts may send the node's token to the admin API without TLS: `allow` or `deny`",
-		details: "With `allow`, the node logs a warning. See [Upgrading](../operate/upgrade.md#from-the-first-release).",
-		unset:   "`deny`, but `allow` in a cluster of the first release",
-	},
+	"admin_http":    {summary: "must be `deny`: other hosts need TLS for the admin API", unset: "`deny`"},
 	"nbd_tls.auto": {
 		summary: "require TLS and client certificates for NBD, with a server certificate issued by the cluster",
 		details: "Use either this or `nbd_tls.cert` and `nbd_tls.key`.",
@@ -235,6 +231,5 @@ var descriptions = map[string]description{
 	"otlp":      {summary: "host:port of an OpenTelemetry collector for traces (OTLP over gRPC, without TLS)"},
 }
 
-// formerPaths maps the path of a renamed setting to its earlier one, which keeps working in
-// the file, the environment and flags.
-var formerPaths = map[string]string{"bootstrap": "found"}
+// renamed has the current name of each key and variable that no longer exists.
+var renamed = map[string]string{"found": "bootstrap", "CAIRN_FOUND": "CAIRN_BOOTSTRAP"}

@@ -1,32 +1,26 @@
 package config
 
 import (
+	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 )
 
-func TestBootstrapAndItsFormerName(t *testing.T) {
-	for name, tc := range map[string]struct {
-		file  string
-		env   []string
-		flags map[string]string
-		want  bool
-	}{
-		"unset":                      {},
-		"file":                       {file: "bootstrap: true", want: true},
-		"file, former":               {file: "found: true", want: true},
-		"environment":                {env: []string{"CAIRN_BOOTSTRAP=true"}, want: true},
-		"environment, former":        {env: []string{"CAIRN_FOUND=true"}, want: true},
-		"flag":                       {flags: map[string]string{"bootstrap": "true"}, want: true},
-		"flag, former":               {flags: map[string]string{"found": "true"}, want: true},
-		"both in the file":           {file: "bootstrap: false\nfound: true"},
-		"both in the environment":    {env: []string{"CAIRN_BOOTSTRAP=false", "CAIRN_FOUND=true"}},
-		"former variable beats file": {file: "bootstrap: true", env: []string{"CAIRN_FOUND=false"}},
-		"flag beats former key":      {file: "found: true", flags: map[string]string{"bootstrap": "false"}},
-	} {
-		cfg, err := Load(Source{File: write(t, base+tc.file), Env: tc.env, Flags: tc.flags})
-		require.NoError(t, err, name)
-		require.Equal(t, tc.want, cfg.Found, name)
+func TestRemovedSettingsNameTheStep(t *testing.T) {
+	check := func(text string, env ...string) string {
+		file := filepath.Join(t.TempDir(), "node.yaml")
+		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+		_, problems := Check(Source{File: file, Env: env})
+		messages := ""
+		for _, p := range problems {
+			messages += p.Message + "\n"
+		}
+		return messages
 	}
+	require.Contains(t, check("found: true"), `rename it to "bootstrap"`)
+	require.Contains(t, check("", "CAIRN_FOUND=true"), `rename it to "CAIRN_BOOTSTRAP"`)
+	require.Contains(t, check("admin_http: allow"), "clients on other hosts to https")
+	require.NotContains(t, check("admin_http: deny"), "admin_http")
 }

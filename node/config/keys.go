@@ -27,8 +27,7 @@ func spell(path string) Spelling {
 // Key is one setting. Flag help and docs/reference/config.md are generated from it.
 type Key struct {
 	Spelling
-	Former *Spelling // an earlier name that still works, or nil
-	Type   string    // string, bool, int, duration or list
+	Type string // string, bool, int, duration or list
 	// Default, Summary and Details are Markdown. Default is a value, a phrase, or "required".
 	Default, Summary, Details string
 }
@@ -72,9 +71,6 @@ func keysOf(defaults reflect.Value, prefix string) (out []Key) {
 func newKey(path string, defaultValue any) Key {
 	d := descriptions[path]
 	k := Key{Spelling: spell(path), Summary: d.summary, Details: d.details, Default: cmp.Or(d.unset, "none")}
-	if old, ok := formerPaths[path]; ok {
-		k.Former = new(spell(old))
-	}
 	var text string
 	switch v := defaultValue.(type) {
 	case time.Duration:
@@ -104,6 +100,9 @@ func paths() []string {
 // unknown is the complaint about a name that no setting has, with the nearest
 // that one does.
 func unknown(name string, known []string) string {
+	if current, ok := renamed[name]; ok {
+		return fmt.Sprintf("%q is no longer a setting; rename it to %q", name, current)
+	}
 	best := slices.MinFunc(known, func(a, b string) int { return distance(name, a) - distance(name, b) })
 	if distance(name, best) <= 1+len(strings.TrimPrefix(name, "CAIRN_"))/3 {
 		return fmt.Sprintf("%q is not a setting; did you mean %q?", name, best)

@@ -59,8 +59,7 @@ func Check(src Source) (*Config, Problems) {
 	}
 	k, cfg := koanf.New("."), Default()
 	for _, l := range []map[string]any{values, nested(env), nested(src.Flags)} {
-		cfg.formerBootstrap = cfg.formerBootstrap || l[formerPaths["bootstrap"]] != nil
-		problems.addDecodeErrors(k.Load(newLayer(l), nil))
+		problems.addDecodeErrors(k.Load(layer(l), nil))
 	}
 	cfg.given = k.Keys()
 	for path, value := range src.Defaults {
@@ -83,21 +82,6 @@ func (c *Config) Given() []string { return c.given }
 
 // layer is values as koanf takes them.
 type layer map[string]any
-
-// newLayer gives renamed settings their current names, so that the layers override each
-// other whichever name each one uses. Within a layer the current name wins. Only top-level
-// keys have been renamed.
-func newLayer(values map[string]any) layer {
-	for path, old := range formerPaths {
-		if v, ok := values[old]; ok {
-			if _, both := values[path]; !both {
-				values[path] = v
-			}
-			delete(values, old)
-		}
-	}
-	return values
-}
 
 // Read implements koanf.Provider.
 func (l layer) Read() (map[string]any, error) { return l, nil }
@@ -170,9 +154,6 @@ func readEnv(env []string, from origins) (values map[string]string, warnings Pro
 	for _, k := range Keys() {
 		byEnv[k.Env] = k.Path
 		names = append(names, k.Env)
-		if k.Former != nil {
-			byEnv[k.Former.Env] = k.Former.Path
-		}
 	}
 	values = map[string]string{}
 	for _, kv := range env {

@@ -22,7 +22,7 @@ func TestLayers(t *testing.T) {
 	cfg, err := Load(Source{
 		File:  write(t, base+"down_out: 3m\ns3_tls: {cert: c, key: k}\ndomains: [x, y]\ndisks:\n  - path: /disk\n    class: hdd\n"),
 		Env:   []string{"CAIRN_ZONE=b", "CAIRN_DOWN_OUT=4m", "CAIRN_S3_TLS_KEY=k2", "PATH=/bin", "CAIRN_ADMIN_TOKEN=x"},
-		Flags: map[string]string{"zone": "c", "found": "true", "domains": "p,q"},
+		Flags: map[string]string{"zone": "c", "bootstrap": "true", "domains": "p,q"},
 	})
 	require.NoError(t, err)
 	require.Equal(t, "a1", cfg.Name)

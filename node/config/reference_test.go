@@ -50,13 +50,6 @@ In the file, each item of 'disks' is a path, or a section with these keys:
 
 '` + RootKeyEnv + `' holds [root keys](../operate/security.md#root-keys) in the format of 'encryption.key_file'.
 It has no flag, because other users of a host can read a command line.
-
-## Former names
-
-These names keep working. If one source has both names, the current name wins; of two flags, the last wins.
-
-| Former key, variable and flag | Current key |
-|---|---|
 `
 
 // reference renders docs/reference/config.md. The constants above use ' for a backtick.
@@ -69,11 +62,6 @@ func reference() string {
 		fmt.Fprintf(&b, "| `%s` | `%s` | `--%s` | %s | %s | %s |\n", k.Path, k.Env, k.Flag, k.Type, k.Default, meaning)
 	}
 	b.WriteString(ticks.Replace(referenceDisks))
-	for _, k := range Keys() {
-		if old := k.Former; old != nil {
-			fmt.Fprintf(&b, "| `%s`, `%s`, `--%s` | `%s` |\n", old.Path, old.Env, old.Flag, k.Path)
-		}
-	}
 	return b.String()
 }
 

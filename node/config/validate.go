@@ -119,8 +119,8 @@ func (c *Config) checkKeys(ps *Problems) {
 	if (c.AdminTLS.Cert == "") != (c.AdminTLS.Key == "") {
 		ps.addf("admin_tls", "admin_tls needs both cert and key")
 	}
-	if c.AdminHTTP != "" && c.AdminHTTP != Allow && c.AdminHTTP != Deny {
-		ps.addf("admin_http", "admin_http %q must be allow or deny", c.AdminHTTP)
+	if c.AdminHTTP != "" && c.AdminHTTP != "deny" {
+		ps.addf("admin_http", "admin_http %q is not supported: change the admin API's clients on other hosts to https, and remove the setting", c.AdminHTTP)
 	}
 	if t := c.NBDTLS; t != (ClientTLS{}) && (t.Auto == (t.Cert != "") || t.Auto == (t.Key != "")) {
 		ps.addf("nbd_tls", "nbd_tls needs either auto, or both cert and key")

@@ -35,7 +35,6 @@ var checks = []check{
 	{"upgrade", okUpgrade, findUpgrade},
 	{"certificates", okCertificates, findCertificates},
 	{"root-keys", okRootKeys, findRootKeys},
-	{"admin-tls", okAdminTLS, findAdminTLS},
 	{listenersCheck, okListeners, findListeners},
 	{"open-files", okOpenFiles, findOpenFiles},
 	{"huge-pages", okHugePages, findHugePages},

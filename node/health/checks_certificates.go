@@ -77,18 +77,3 @@ func findCertificates(v *view) (out []Condition) {
 	}
 	return out
 }
-
-func okAdminTLS(*view) string { return "no other host has used the admin API without TLS" }
-
-func findAdminTLS(v *view) (out []Condition) {
-	for _, n := range v.Nodes {
-		if from := v.ReportOf(n.Id).GetPlainAdminFrom(); from != "" {
-			out = append(out, Condition{
-				Name: "admin-plain-http", Severity: Info, Affected: []string{n.Name},
-				What: fmt.Sprintf("%s sent the admin token of %s over plain HTTP within the last day", from, n.Name),
-				Next: "change that client to https, set admin_http: deny, and replace the token",
-			})
-		}
-	}
-	return out
-}

@@ -6,14 +6,9 @@ import (
 	"crypto/subtle"
 	"encoding/hex"
 	"errors"
-	"log/slog"
-	"net"
 	"net/http"
 	"strings"
-	"sync/atomic"
 	"time"
-
-	"golang.org/x/time/rate"
 
 	"github.com/cairn-storage/cairn/account/audit"
 	"github.com/cairn-storage/cairn/account/iam"
@@ -28,23 +23,15 @@ import (
 type authenticator struct {
 	token      string
 	open       bool // clients on this host need no token
-	allowHTTP  bool
 	nodes      localNodes
 	users      *iam.Service
 	signatures *sigv4.Authenticator
-	log        *slog.Logger
-
-	lastPlain atomic.Pointer[plainUse]
-	plainLog  rate.Sometimes
 }
 
 func newAuthenticator(cfg *Config, token string, open bool) *authenticator {
 	signatures := sigv4.NewAuthenticator(cfg.IAM, cfg.Region, audit.Admin)
 	signatures.Global = true
-	return &authenticator{
-		token: token, open: open, allowHTTP: cfg.AllowHTTP, nodes: cfg.Nodes, users: cfg.IAM, signatures: signatures,
-		log: cfg.Logger, plainLog: rate.Sometimes{Interval: time.Hour},
-	}
+	return &authenticator{token: token, open: open, nodes: cfg.Nodes, users: cfg.IAM, signatures: signatures}
 }
 
 // scraper is whoever has the metrics token.
@@ -55,15 +42,11 @@ var scraper = &audit.Caller{Type: "Metrics", UserName: "metrics"}
 func (a *authenticator) authenticate(r *http.Request, pattern string, call *audit.Call) error {
 	header := r.Header.Get("Authorization")
 	token, bearer := strings.CutPrefix(header, "Bearer ")
-	ownToken := bearer && equal(token, a.token)
 	if !forwarded.Private(r) {
-		if !a.allowHTTP || !ownToken {
-			return denied(errors.New("other hosts must use TLS"), "use https://, as in `cairn login https://HOST:PORT`; a proxy that ends TLS must be in trusted_proxies and send X-Forwarded-Proto; with the setting admin_http: allow, the node's token also works without TLS")
-		}
-		a.notePlain(r)
+		return denied(errors.New("other hosts must use TLS"), "use https://, as in `cairn login https://HOST:PORT`; a proxy that ends TLS must be in trusted_proxies and send X-Forwarded-Proto")
 	}
 	switch {
-	case ownToken:
+	case bearer && equal(token, a.token):
 		call.Caller = administrator
 		return nil
 	case bearer && a.isMetricsToken(token):
@@ -142,26 +125,4 @@ func (a *authenticator) verifySignature(r *http.Request, body []byte) (*iam.Iden
 		return nil, denied(errors.New("the signature does not cover this request"), "")
 	}
 	return caller.Identity, nil
-}
-
-// plainUse is a request from another host without TLS.
-type plainUse struct {
-	from string
-	at   time.Time
-}
-
-func (a *authenticator) notePlain(r *http.Request) {
-	from, _, _ := net.SplitHostPort(r.RemoteAddr)
-	a.lastPlain.Store(&plainUse{from, time.Now()})
-	a.plainLog.Do(func() {
-		a.log.Warn("the admin token crossed the network in plain HTTP", "from", from, "next", "change that client to https, then set admin_http: deny")
-	})
-}
-
-// PlainClient returns the last other host that used the API without TLS within a day, or "".
-func (s *Server) PlainClient() string {
-	if use := s.auth.lastPlain.Load(); use != nil && time.Since(use.at) < 24*time.Hour {
-		return use.from
-	}
-	return ""
 }

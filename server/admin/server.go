@@ -41,12 +41,10 @@ type Cell interface {
 type Config struct {
 	Addr string
 	Dir  string // for admin.json and admin-token
-	// TLS serves the connections that begin with a handshake; nil: there are none. AllowHTTP lets
-	// other hosts send the node's token without one.
-	TLS       *tls.Config
-	AllowHTTP bool
-	Proxies   forwarded.Proxies
-	Region    string
+	// TLS serves the connections that begin with a handshake; nil: there are none.
+	TLS     *tls.Config
+	Proxies forwarded.Proxies
+	Region  string
 	// Nodes returns the nodes of the process that are ready, the one to ask
 	// first.
 	Nodes func() []*node.Node
@@ -118,10 +116,6 @@ func Start(cfg Config) (*Server, error) {
 		BaseContext: func(net.Listener) context.Context { return kms.AsCluster(context.Background()) },
 		Handler:     withConsole(cfg.Console, cfg.Proxies.Handler(current)), ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute,
 		ErrorLog: slog.NewLogLogger(cfg.Logger.Handler(), slog.LevelWarn),
-	}
-	if cfg.AllowHTTP && !isLoopback(l.Addr()) {
-		cfg.Logger.Warn("the admin API accepts its token over plain HTTP from other hosts", "admin", cfg.Addr,
-			"next", "change its clients to https, then set admin_http: deny")
 	}
 	if cfg.TLS != nil {
 		l = newDualListener(l, cfg.TLS)
