@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/retry"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
@@ -39,14 +38,13 @@ func (n *Node) balanceLeaders(ctx context.Context) {
 	}
 }
 
-// countLoads returns the loads of the groups that this node leads now. Before cluster version 4
-// there are none, because a node of an older release would hand a group back at once.
+// countLoads returns the loads of the groups that this node leads now.
 func (n *Node) countLoads(before map[uint32]*groupLoad) map[uint32]*groupLoad {
 	loads := map[uint32]*groupLoad{}
 	for _, g := range n.meta.Groups() {
 		id := uint32(g.ID())
 		demand := n.meta.TakeDemand(id)
-		if !g.IsLeader() || n.root.View().Version() < version.V4 {
+		if !g.IsLeader() {
 			continue
 		}
 		loads[id] = before[id]

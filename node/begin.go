@@ -134,7 +134,7 @@ func (n *Node) initCluster(ctx context.Context) error {
 		return err
 	}
 	row := &pb.ClusterRow{
-		ClusterId: n.id.Cluster, FeatureLevel: uint32(version.Active(n.id.ClusterVersion)), Release: n.id.ClusterRelease, AdminTls: n.id.AdminTLS,
+		ClusterId: n.id.Cluster, FeatureLevel: uint32(version.Active(n.id.ClusterVersion)), Release: n.id.ClusterRelease, AdminTls: true,
 		ExpectNodes: uint32(n.cfg.Expect), MetaGroups: uint32(n.cfg.MetaGroups),
 		CaCert: []byte(n.id.CACert), CaKeySealed: sealed,
 	}

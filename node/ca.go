@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/durable"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/pki"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -119,7 +118,7 @@ const plausibleYear = 2025
 // one is that was made under a wrong clock. Nodes ignore those dates, but clients such as curl do not.
 func (c *certificates) renewCA(ctx context.Context, cluster *pb.ClusterRow) error {
 	start, end, err := pki.Dates(cluster.CaCert)
-	if err != nil || len(cluster.FormerCaCert) > 0 || c.ClusterVersion() < version.V3 {
+	if err != nil || len(cluster.FormerCaCert) > 0 || c.isOldCluster() {
 		return err
 	}
 	for _, now := range []time.Time{c.opts.Clock(), c.systemTime()} {

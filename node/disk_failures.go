@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/diskfs"
-	"github.com/cairn-storage/cairn/internal/version"
 )
 
 // A disk that fails often refuses the mark in its own superblock too. So the node records the
@@ -17,11 +16,7 @@ const recordTimeout = 3 * time.Second
 
 func (h hexBytes) is(uuid [16]byte) bool { return bytes.Equal(h, uuid[:]) }
 
-// recordFailure does nothing while a rollback is possible: release 0.2.0 would ignore the record.
 func (s *diskSet) recordFailure(uuid [16]byte, path string) {
-	if s.ClusterVersion() < version.V4 {
-		return
-	}
 	err := diskfs.Retry(recordTimeout, func() error {
 		return s.stored.amend(func(id *Identity) { id.FailedDisks = append(withoutDisk(id.FailedDisks, uuid), uuid[:]) })
 	})

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/diskfs"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/fabric"
@@ -28,12 +27,6 @@ const reopenOp = "reopen disk"
 // speed verifies its shards; every read checks its own bytes meanwhile. Nothing is deleted, and an
 // interrupted call can be repeated.
 func (n *Node) ReopenDisk(ctx context.Context, at placement.NodeID, path string) (placement.DiskID, error) {
-	if row := n.root.View().Node(at); at != n.id.Node && version.Cluster(row.GetMaxVersion()) < version.V4 {
-		return 0, &store.Error{
-			Op: reopenOp, Kind: store.KindPrecondition, Reason: version.Reason, Resource: row.GetName(),
-			Err: errors.New("the node runs a release that cannot reopen disks"), Hint: "upgrade that node first",
-		}
-	}
 	reply, err := rpc.DisksReopen.Call(ctx, n.fabric, at, &pb.ReplaceDiskRequest{Path: path})
 	return placement.DiskID(reply.GetDisk()), err
 }

@@ -31,6 +31,9 @@ func (n *Node) enter(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := n.raiseOldCluster(ctx); err != nil {
+		return err
+	}
 	if err := n.reclaimNumber(ctx); err != nil {
 		return err
 	}

@@ -27,6 +27,8 @@ type fence struct {
 	history history
 	// expelled is called when a peer says that this node is removed, by a recovery or otherwise.
 	expelled func(givenUp bool)
+	// mayCall returns why a peer's release must not get a call, or nil.
+	mayCall func(context.Context, placement.NodeID, fabric.Method) error
 }
 
 func (f *fence) blocks(id placement.NodeID) bool {
@@ -64,6 +66,9 @@ func (f *fence) rejects(peer placement.NodeID) error {
 // Call implements [fabric.Fabric].
 func (f *fence) Call(ctx context.Context, to placement.NodeID, m fabric.Method, req *fabric.Message) (*fabric.Message, error) {
 	if err := f.rejects(to); err != nil {
+		return nil, err
+	}
+	if err := f.mayCall(ctx, to, m); err != nil {
 		return nil, err
 	}
 	reply, err := f.Fabric.Call(ctx, to, m, req)
@@ -114,7 +119,7 @@ func (n *Node) openFence() error {
 	if err := n.checkIdentityIsCurrent(); err != nil {
 		return err
 	}
-	n.fence = &fence{Fabric: n.opts.Fabric, expelled: n.expel}
+	n.fence = &fence{Fabric: n.opts.Fabric, expelled: n.expel, mayCall: n.guard.mayCall}
 	n.fence.removed.Store(new(slices.Clone(n.id.Removed)))
 	n.fence.givenUp.since = n.started
 	n.fence.givenUp.wake = make(chan struct{}, 1)

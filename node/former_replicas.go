@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/retry"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/node/root"
@@ -49,7 +48,7 @@ func (n *Node) deleteFormerReplicas(ctx context.Context) {
 func (n *Node) mayKeepReplica(g *raftgroup.Group) bool {
 	view := n.root.View()
 	members := view.GroupNodes(uint32(g.ID()))
-	return len(members) == 0 || slices.Contains(members, n.id.Node) || view.Version() < version.V4 || view.Cluster().CollectionHeld
+	return len(members) == 0 || slices.Contains(members, n.id.Node) || n.isOldCluster() || view.Cluster().CollectionHeld
 }
 
 // deleteIfRemoved deletes a replica if both the root group and its own have committed its removal.

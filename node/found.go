@@ -26,8 +26,7 @@ func Found(cfg *config.Config) error {
 		}
 	}
 	id := &Identity{Cluster: make([]byte, 16), Node: 1, Name: cfg.Name, Zone: cfg.Zone, Fresh: true, NewDir: true, Founder: true}
-	id.ClusterVersion, id.ClusterRelease = uint32(maxVersion(cfg.MaxVersion)), version.Release
-	id.AdminTLS = !cfg.FormerBootstrap()
+	id.ClusterVersion, id.ClusterRelease = uint32(knownVersions(cfg).Max), version.Release
 	rand.Read(id.Cluster) // never fails
 	id.Incarnation = newIncarnation()
 	key, err := pki.NewClusterKey()

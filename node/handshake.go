@@ -98,7 +98,13 @@ func (g *identityGuard) excluded() bool {
 }
 
 func (g *identityGuard) handshakeRequest(peer placement.NodeID) *pb.HandshakeRequest {
-	return &pb.HandshakeRequest{State: g.witness.stateFor(peer, g.incarnation), Addr: g.cfg.Advertise}
+	return &pb.HandshakeRequest{State: g.stateFor(peer), Addr: g.cfg.Advertise}
+}
+
+func (g *identityGuard) stateFor(peer placement.NodeID) *pb.HandshakeState {
+	state := g.witness.stateFor(peer, g.incarnation)
+	state.MaxVersion = uint32(knownVersions(g.cfg).Max)
+	return state
 }
 
 // handshake exchanges counters with a peer. With verify the peer also checks this node's
@@ -109,6 +115,9 @@ func (g *identityGuard) handshake(ctx context.Context, peer placement.NodeID, ve
 	reply, err := rpc.IdentityHandshake.Call(ctx, g.fabric, peer, req)
 	if err != nil {
 		return g.checkRejected(err)
+	}
+	if err := g.checkPeerVersion(peer, reply.State); err != nil {
+		return err
 	}
 	if reply.Superseded || !g.witness.meet(peer, g.incarnation, reply.State) {
 		g.markOutdated()
@@ -133,6 +142,9 @@ func (g *identityGuard) serveHandshake(ctx context.Context, from fabric.Peer, r 
 	if g.excluded() {
 		return nil, errExcluded
 	}
+	if err := g.checkPeerVersion(from.Node, r.State); err != nil {
+		return nil, err
+	}
 	if r.State.Run != g.witness.trustedRun(from.Node) {
 		if err := g.checkOnlyProcess(ctx, from.Node, r); err != nil {
 			return nil, err
@@ -151,7 +163,7 @@ func (g *identityGuard) serveHandshake(ctx context.Context, from fabric.Peer, r 
 		return nil, errExcluded
 	}
 	return &pb.HandshakeReply{
-		State: g.witness.stateFor(from.Node, g.incarnation), Superseded: r.Verify && g.superseded(ctx, from.Node, r.State.Incarnation),
+		State: g.stateFor(from.Node), Superseded: r.Verify && g.superseded(ctx, from.Node, r.State.Incarnation),
 	}, nil
 }
 

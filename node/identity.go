@@ -71,12 +71,13 @@ type Identity struct {
 	// that made it so.
 	ClusterVersion uint32 `json:"cluster_version,omitempty"`
 	ClusterRelease string `json:"cluster_release,omitempty"`
-	// AdminTLS is set in clusters whose admin API rejects plain HTTP from other hosts by default.
+	// AdminTLS is always written as true. Without it, a rollback to release 0.3.0 would let other
+	// hosts send the admin token in plain HTTP.
 	AdminTLS bool `json:"admin_tls,omitempty"`
 
 	// AddedDisks are those of `cairn disk add`.
 	AddedDisks []config.Disk `json:"added_disks,omitempty"`
-	// Layout is recorded by a sole voter from cluster version 4.
+	// Layout is recorded by a sole voter.
 	Layout *diskLayout `json:"layout,omitempty"`
 	// FailedDisks are the UUIDs of the disks that have failed and were not reopened since.
 	FailedDisks []hexBytes `json:"failed_disks,omitempty"`
@@ -163,6 +164,7 @@ func (id *Identity) Save(dir string) error {
 
 func (id *Identity) write(path string) error {
 	id.Format, id.IncHex = identityFormat, id.Incarnation[:]
+	id.AdminTLS = true
 	b, err := json.MarshalIndent(id, "", "  ")
 	if err != nil {
 		return err
@@ -197,6 +199,3 @@ func newIncarnation() (inc raftgroup.Incarnation) {
 	rand.Read(inc[:]) // never fails
 	return inc
 }
-
-// RequiresAdminTLS returns the cluster's default; see [Identity.AdminTLS].
-func (n *Node) RequiresAdminTLS() bool { return n.id.AdminTLS }

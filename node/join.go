@@ -7,7 +7,6 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/internal/retry"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/pki"
@@ -87,7 +86,7 @@ func newJoin(cfg *config.Config, token string) (*pb.JoinRequest, *Identity, erro
 func (id *Identity) accept(cfg *config.Config, r *pb.JoinReply) error {
 	id.Cluster, id.Node = r.Registered.GetClusterId(), placement.NodeID(r.Registered.GetNode())
 	id.CACert, id.Cert, id.ClusterKey = string(r.CaCert), string(r.NodeCert), r.ClusterKey
-	id.ClusterVersion, id.ClusterRelease, id.AdminTLS = r.ClusterVersion, r.ClusterRelease, r.AdminTls
+	id.ClusterVersion, id.ClusterRelease = r.ClusterVersion, r.ClusterRelease
 	id.CAGeneration = r.CaGeneration
 	id.SigningKey = r.SigningKey
 	id.Seeds = map[placement.NodeID]string{}
@@ -146,7 +145,7 @@ func (j *joining) admit(ctx context.Context, r *pb.JoinRequest, token *pki.Token
 	if reply.NodeCert, err = j.certs.sign(cluster, placement.NodeID(reply.Registered.Node), r.PublicKey); err != nil {
 		return nil, err
 	}
-	reply.ClusterVersion, reply.ClusterRelease, reply.AdminTls = cluster.FeatureLevel, cluster.Release, j.id.AdminTLS
+	reply.ClusterVersion, reply.ClusterRelease, reply.AdminTls = cluster.FeatureLevel, cluster.Release, true
 	for _, m := range j.root.View().Nodes() {
 		if m.Id != reply.Registered.Node {
 			reply.Members = append(reply.Members, m)
@@ -208,9 +207,10 @@ func (j *joining) checkNameFree(ctx context.Context, old *pb.NodeRow) error {
 const silenceTimeout = 15 * time.Second
 
 func nodeRow(cfg *config.Config, inc [16]byte) *pb.NodeRow {
+	known := knownVersions(cfg)
 	return &pb.NodeRow{
 		Name: cfg.Name, Zone: cfg.Zone, Addr: cfg.Advertise, Incarnation: inc[:], Voter: true,
 		AdminAddr: cfg.Admin, S3Addr: cfg.S3, Build: Version,
-		MinVersion: uint32(version.Min), MaxVersion: uint32(maxVersion(cfg.MaxVersion)),
+		MinVersion: uint32(known.Min), MaxVersion: uint32(known.Max),
 	}
 }

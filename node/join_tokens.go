@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/clustertime"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -30,9 +29,6 @@ func (j *joining) Token(life time.Duration) (string, error) { return j.token(lif
 
 // SingleUseToken is [Node.Token] for one node.
 func (j *joining) SingleUseToken(life time.Duration) (string, error) {
-	if v := j.ClusterVersion(); v < version.V3 {
-		return "", version.NotFinalized("create a single-use token", version.V3, v)
-	}
 	return j.token(life, true)
 }
 
@@ -42,10 +38,7 @@ func (j *joining) token(life time.Duration, once bool) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if j.ClusterVersion() >= version.V3 {
-		t = t.Unique(j.SigningKey(), now, once)
-	}
-	return t.String(), nil
+	return t.Unique(j.SigningKey(), now, once).String(), nil
 }
 
 // RevokeToken makes a token useless. It may be repeated.
@@ -58,9 +51,6 @@ func (j *joining) RevokeToken(ctx context.Context, token string) error {
 	if err != nil {
 		return &store.Error{Op: op, Kind: store.KindInvalid, Err: err}
 	}
-	if err := j.root.Require(ctx, op, version.V3); err != nil {
-		return err
-	}
 	if err := j.recordToken(ctx, t, ""); !store.Is(err, store.KindExists) {
 		return err
 	}
@@ -69,9 +59,6 @@ func (j *joining) RevokeToken(ctx context.Context, token string) error {
 
 // RevokeAllTokens makes all tokens useless that exist.
 func (j *joining) RevokeAllTokens(ctx context.Context) error {
-	if err := j.root.Require(ctx, "revoke all join tokens", version.V3); err != nil {
-		return err
-	}
 	return j.root.PutName(ctx, store.NameJoinToken, allTokens, encodeRecord(tokenRecord{IssuedBefore: clustertime.Now().UnixMilli()}))
 }
 

@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -40,10 +39,6 @@ func (n *Node) keeperOf(ns store.NS) keyedKeeper {
 func (n *Node) kept(ctx context.Context, owner store.Owner, blob store.BlobID) (bool, error) {
 	if n.keeperOf(owner.NS) == nil {
 		return false, nil
-	}
-	if n.root.View().Version() < version.V4 {
-		return false, store.Errorf(store.KindUnavailable, "check journals",
-			"a volume's journal may need disks that are marked out; bring them back, or upgrade all nodes and run `cairn upgrade finalize`")
 	}
 	return n.rows.Kept(ctx, owner.NS, owner.Key, blob)
 }

@@ -59,7 +59,7 @@ func (n *Node) tryHost() (err error) {
 	n.host, err = raftgroup.Open(raftgroup.Options{
 		Dir: metaDir(n.cfg), Fabric: raftGate{n.fabric, n.guard}, Incarnation: n.id.Incarnation, Begun: !n.id.Fresh,
 		Logger: n.log, OnFatal: n.opts.OnFatal, Clock: n.opts.Clock, Cluster: n.clock, FS: n.mirror.hostFS(), Killpoint: n.opts.Killpoint,
-		SegmentBytes: n.opts.LogSegmentBytes, ClusterVersion: n.hostVersion,
+		SegmentBytes: n.opts.LogSegmentBytes,
 	})
 	return err
 }

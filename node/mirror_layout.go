@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/retry"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/mirror"
@@ -104,7 +103,6 @@ func isDrained(view *root.View, d *pb.DiskRow, sound bool) bool {
 }
 
 // recordLayout brings the identity up to date. Only then do revocations do without a drained disk.
-// Below cluster version 4 the map itself is the record; see readLayout.
 func (m *metaMirror) recordLayout() error {
 	if !m.isReady() || !m.soleVoter() {
 		return nil
@@ -116,17 +114,14 @@ func (m *metaMirror) recordLayout() error {
 			now.Returning = append(now.Returning, uuid)
 		}
 	}
-	durable := m.ClusterVersion() >= version.V4
-	if reflect.DeepEqual(before, now) && durable == m.layoutRecorded {
+	if reflect.DeepEqual(before, now) && m.layoutRecorded {
 		return nil
 	}
-	if durable {
-		m.fs.SetDrained(before.unread(), now.drained())
-		if err := m.stored.amend(func(id *Identity) { id.Layout = now }); err != nil {
-			return err
-		}
-		m.layoutRecorded = true
+	m.fs.SetDrained(before.unread(), now.drained())
+	if err := m.stored.amend(func(id *Identity) { id.Layout = now }); err != nil {
+		return err
 	}
+	m.layoutRecorded = true
 	m.useLayout(now)
 	return nil
 }
@@ -138,7 +133,7 @@ func (m *metaMirror) useLayout(l *diskLayout) {
 
 // unrecordedDrains returns the drained disks that the node cannot do without yet.
 func (m *metaMirror) unrecordedDrains() (disks []uint32) {
-	if m.fs == nil || !m.soleVoter() || m.ClusterVersion() < version.V4 {
+	if m.fs == nil || !m.soleVoter() {
 		return nil
 	}
 	for uuid, path := range layoutOf(m.root.View(), m.id.Node, m.disks.data.Sound).Drained {

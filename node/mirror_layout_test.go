@@ -46,7 +46,7 @@ func TestDrainedDiskCountsForNeitherStartNorRestore(t *testing.T) {
 }
 
 func TestDrainedDisksMayBeMissingInEveryVersion(t *testing.T) {
-	for _, v := range []version.Cluster{version.V3, version.V4} {
+	for _, v := range []version.Cluster{oldVersion, version.V4} {
 		t.Run(fmt.Sprint(v), func(t *testing.T) {
 			c := startOnDrivesAt(t, v, 2, "a1")
 			n := c.nodes[0]
@@ -109,7 +109,7 @@ func TestFormatEmptyDisksExcusesNoUnreadableDisk(t *testing.T) {
 }
 
 func TestRefusedStartSaysToRemoveDrainedPaths(t *testing.T) {
-	c := startOnDrivesAt(t, version.V3, 3, "a1")
+	c := startOnDrivesAt(t, oldVersion, 3, "a1")
 	cfg := new(*c.cfgs[0])
 	cfg.Disks = mirrorFirst(t, c.nodes[0])
 	c.stops[0]()
@@ -140,7 +140,7 @@ func TestRestoreDoesWithoutADrainedDiskAndOneMore(t *testing.T) {
 }
 
 func TestOneDiskMayHaveTheRevocationBeforeVersion4(t *testing.T) {
-	c := startOnDrivesAt(t, version.V3, 2, "a1")
+	c := startOnDrivesAt(t, oldVersion, 2, "a1")
 	cfg := new(*c.cfgs[0])
 	addDrainedDisk(t, c.nodes[0])
 	cfg.Disks = mirrorFirst(t, c.nodes[0])

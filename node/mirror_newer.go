@@ -1,13 +1,14 @@
 package node
 
 import (
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/cairn-storage/cairn/internal/diskfs"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/mirror"
 	"github.com/cairn-storage/cairn/node/raftgroup"
@@ -70,7 +71,7 @@ func (m *metaMirror) admitAtStart(disks []mirror.Disk) error {
 	if _, err := m.admitted(disks); err != nil {
 		return err
 	}
-	create := length > 0 && len(m.id.Seeds) == 0 && version.Active(m.id.ClusterVersion) >= version.V4
+	create := length > 0 && len(m.id.Seeds) == 0 && !m.isOldCluster()
 	if err := m.admissions.save(create); err != nil { // a full disk must not stop the start
 		m.log.Warn("cannot record which disks the node has started with", "err", err)
 	}
@@ -183,7 +184,7 @@ func (m *metaMirror) mirrorIsNewer(dir string) (bool, error) {
 	if ahead {
 		return true, m.stopOutOfDate([]string{dir})
 	}
-	if errors.Is(err, errNotCompared) && m.ClusterVersion() >= version.V4 { // the limit is on record
+	if errors.Is(err, errNotCompared) && !m.isOldCluster() { // the limit is on record
 		return false, nil
 	}
 	return false, err
@@ -202,19 +203,30 @@ func (m *metaMirror) stopOutOfDate(newer []string) error {
 
 // missingMirrorDisk fails while a disk that may have a newer mirror has not been seen since the start.
 func (m *metaMirror) missingMirrorDisk() error {
+	paths := m.missingMirrorPaths()
+	if len(paths) == 0 {
+		return nil
+	}
+	return fmt.Errorf("%s may have a newer metadata mirror, and has been missing since the start", paths[0])
+}
+
+func (m *metaMirror) missingMirrorPaths() (paths []string) {
 	if !m.mirroredBefore || !m.soleVoter() {
 		return nil
 	}
 	for _, d := range m.disks.configured() {
 		if !m.admissions.hasPath(d.Path) && !isDrained(m.root.View(), m.diskRowAt(d.Path), m.disks.data.Sound(d.Path)) {
-			return fmt.Errorf("%s may have a newer metadata mirror, and has been missing since the start", d.Path)
+			paths = append(paths, d.Path)
 		}
 	}
-	return nil
+	return paths
 }
 
-// mayBeOldCopy reports whether nothing vouches for the directory: a mirror may be away, and the
-// other disks have no progress files yet.
+// mayBeOldCopy reports whether nothing vouches for the directory: a disk that may have a newer mirror
+// has been away since before the [mirrorRecord] began, and so before the progress files did.
 func (m *metaMirror) mayBeOldCopy() bool {
-	return m.ClusterVersion() < version.V4 && m.missingMirrorDisk() != nil
+	return slices.ContainsFunc(m.missingMirrorPaths(), func(path string) bool {
+		_, recorded := m.admissions.limits.Away[hex.EncodeToString(m.diskRowAt(path).GetUuid())]
+		return !recorded
+	})
 }

@@ -92,7 +92,7 @@ func openAloneOn(t *testing.T, cfg *config.Config, volume func(path string) disk
 }
 
 func TestNewerMirrorThatTurnsUpStopsTheNode(t *testing.T) {
-	for _, v := range []version.Cluster{version.V3, version.V4} {
+	for _, v := range []version.Cluster{oldVersion, version.V4} {
 		t.Run(fmt.Sprint(v), func(t *testing.T) {
 			c := startOnDrivesAt(t, v, 3, "a1")
 			cfg := c.cfgs[0]
@@ -207,7 +207,7 @@ func mirrorFirst(t *testing.T, n *Node) []config.Disk {
 }
 
 func TestMissingDisksMayHaveRevokedTheMirror(t *testing.T) {
-	c := startOnDrivesAt(t, version.V3, 4, "a1")
+	c := startOnDrivesAt(t, oldVersion, 4, "a1")
 	cfg := new(*c.cfgs[0])
 	cfg.Disks = mirrorFirst(t, c.nodes[0])
 	c.stops[0]()

@@ -12,7 +12,6 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/diskfs"
 	"github.com/cairn-storage/cairn/internal/retry"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 )
@@ -91,7 +90,7 @@ func awaitNotes(notes map[*disk.Disk]*progressNote) {
 func (m *metaMirror) noteProgress(before map[*disk.Disk]*progressNote) map[*disk.Disk]*progressNote {
 	length := m.replicas.host.LogLength()
 	disks := m.disks.data.Disks() // before the record is saved, so that it lists them all
-	wanted := m.soleVoter() && m.ClusterVersion() >= version.V4
+	wanted := m.soleVoter() && !m.isOldCluster()
 	if err := m.admissions.save(wanted); err != nil || !wanted {
 		return before // the probes report a directory that takes no writes
 	}

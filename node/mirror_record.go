@@ -16,7 +16,8 @@ import (
 	"github.com/cairn-storage/cairn/node/raftgroup"
 )
 
-// mirrorRecordFile is written from cluster version 4 on: release 0.2.0 would not keep it current.
+// mirrorRecordFile has the [mirrorRecord]. An old cluster gets it only once it is raised, because until
+// then it can go back to a release that would not keep the file current.
 const mirrorRecordFile = "mirror.json"
 
 // mirrorRecord says how much of the directory's Raft log each disk can have seen. The log of an old

@@ -17,7 +17,6 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/diskfs"
 	"github.com/cairn-storage/cairn/internal/retry"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/node/mirror"
@@ -382,8 +381,6 @@ func (m *metaMirror) report(r *pb.ReportReply) {
 	if err := m.missingMirrorDisk(); err != nil && m.isReady() {
 		r.CollectionHeld = err.Error()
 	}
-	if m.ClusterVersion() >= version.V4 {
-		r.MetaDrive = m.dirDrive
-	}
+	r.MetaDrive = m.dirDrive
 	r.UnrecordedDrains = m.unrecordedDrains()
 }

@@ -33,13 +33,17 @@ func startOnDrivesAt(t *testing.T, limit version.Cluster, disks int, names ...st
 	original := driveOf
 	t.Cleanup(func() { driveOf = original })
 	driveOf = func(path string) (uint64, error) { return uint64(crc32.ChecksumIEEE([]byte(path))), nil }
-	return startProcessesWith(t, func(cfg *config.Config) {
+	c := startProcessesWith(t, func(cfg *config.Config) {
 		cfg.MaxVersion = limit
 		cfg.Disks = nil
 		for range disks {
 			cfg.Disks = append(cfg.Disks, config.Disk{Path: t.TempDir(), Bytes: 1 << 30, Class: "ssd"})
 		}
 	}, names...)
+	if limit == oldVersion {
+		c.stopAsOldRelease(0)
+	}
+	return c
 }
 
 func awaitMirror(t *testing.T, n *Node, want bool) {

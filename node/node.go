@@ -180,7 +180,6 @@ func (n *Node) open(ctx context.Context) error {
 	n.joining.serveJoins()
 	rpc.IdentityPresence.Handle(n.fabric, n.servePresence)
 	n.guard.start(ctx)
-	rpc.IdentityRenew.Handle(n.fabric, n.certificates.serveRenewal)
 	n.serveRecovery(ctx)
 	n.running.Go(func() { n.followMap(ctx) })
 	n.running.Go(func() { n.saveAccess(ctx) })

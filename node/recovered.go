@@ -8,7 +8,6 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/durable"
 	"github.com/cairn-storage/cairn/internal/retry"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/journal"
 	"github.com/cairn-storage/cairn/node/recovery"
@@ -24,7 +23,7 @@ const savedKeysFile = "saved-keys"
 // serveRecovery lets the node take part in recoveries, and follows up on them and on restores.
 func (n *Node) serveRecovery(ctx context.Context) {
 	recovery.Survivor{
-		Fabric: n.fabric, Root: n.root, MaxVersion: n.KnownVersions().Max, Groups: n.Groups, GiveUp: n.giveUp, Era: n.stored.recordedEra,
+		Fabric: n.fabric, Root: n.root, Groups: n.Groups, GiveUp: n.giveUp, Era: n.stored.recordedEra,
 		Machines: n.opts.Machines, Journals: journal.NewClient(n.fabric, n.root.View(), n.root.Live()),
 		SavedKeys: root.ServeSavedKeys(n.root, n.rootServer, filepath.Join(n.cfg.Dir, savedKeysFile)),
 	}.Serve()
@@ -34,16 +33,6 @@ func (n *Node) serveRecovery(ctx context.Context) {
 	n.running.Go(func() { n.mustStart(ctx, n.followGenerations) })
 	n.running.Go(func() { n.mustStart(ctx, n.watchRestoredDisks) })
 	rpc.IdentityGeneration.HandleOpen(n.opts.Fabric, n.serveGeneration)
-}
-
-// beginEra records a generation, unless that is 0. The logs are about to get commands of cluster
-// version 4, so from now on an older binary refuses the directory.
-func (id *Identity) beginEra(era store.Era) {
-	id.Era = max(id.Era, era)
-	if era != 0 && version.Active(id.ClusterVersion) < version.V4 {
-		id.ClusterVersion = uint32(version.V4)
-		id.ClusterRelease = version.Release
-	}
 }
 
 // ClusterIdentity returns the ID and generation of the node's cluster, also before the node has a map.
@@ -59,7 +48,7 @@ func (n *Node) followGenerations(ctx context.Context) error {
 		return nil
 	}
 	var seen uint32
-	newer := func(v *root.View) bool { return v.Cluster().Era > seen && v.Version() >= version.V4 }
+	newer := func(v *root.View) bool { return v.Cluster().Era > seen }
 	for n.root.Wait(ctx, newer) == nil {
 		seen = n.root.View().Cluster().Era
 		if err := n.registerAgain(ctx); err != nil {
@@ -109,7 +98,7 @@ func (n *Node) registerAgain(ctx context.Context) error {
 // reclaimNumber registers a node under its own number if it joined in entries that a recovery lost.
 func (n *Node) reclaimNumber(ctx context.Context) error {
 	view := n.root.View()
-	if view.Node(n.id.Node) != nil || view.Cluster().Era == 0 || view.Version() < version.V4 {
+	if view.Node(n.id.Node) != nil || view.Cluster().Era == 0 {
 		return nil
 	}
 	if len(view.Nodes()) == 0 { // the founder of a cluster that restores an off-site point

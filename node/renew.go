@@ -7,7 +7,6 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/cairn-storage/cairn/internal/retry"
-	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
@@ -103,12 +102,6 @@ func (c *certificates) Credentials() (*pki.Credentials, error) {
 		return nil, err
 	}
 	return pki.NewCredentials([]byte(c.id.CACert), cert, keyPEM, c.opts.Clock)
-}
-
-// serveRenewal signs the caller's key for the node that its connection proved it
-// to be. A node that is not in the map gets nothing.
-func (c *certificates) serveRenewal(_ context.Context, from fabric.Peer, r *pb.RenewRequest) (*pb.RenewReply, error) {
-	return c.renewalFor(from.Node, r.PublicKey)
 }
 
 func (c *certificates) renewalFor(node placement.NodeID, public []byte) (*pb.RenewReply, error) {

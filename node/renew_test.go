@@ -49,8 +49,8 @@ func TestCertificatesAreRenewed(t *testing.T) {
 	stopB()
 	b, f, _ := serve(t, two, clock)
 	await(t, b.Ready())
-	_, err = f.Call(ctx, a.ID(), rpc.IdentityRenew.Number, &fabric.Message{})
-	require.ErrorContains(t, err, "public key", "it is let in, and refused only a request without a key")
+	_, err = f.Call(ctx, a.ID(), rpc.IdentityPresence.Number, &fabric.Message{})
+	require.NoError(t, err, "it is let in")
 }
 
 // configOf describes a node that listens at a port of its own.

@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/fill"
@@ -62,7 +61,7 @@ func (n *Node) serveReport(ctx context.Context) {
 
 // uncompared returns the placement groups in which a disk may be an old image that lacks shards without knowing it.
 func (n *Node) uncompared(d *disk.Disk) (groups []uint32, all bool) {
-	if n.ClusterVersion() < version.V4 || n.disks.data.IsNew(d) {
+	if n.disks.data.IsNew(d) {
 		return nil, false
 	}
 	if !n.isReady() {

@@ -66,7 +66,7 @@ func Restore(ctx context.Context, cfg *config.Config, from *backup.Backup, era s
 	if err != nil {
 		return nil, err
 	}
-	if err := root.CheckVersion(view.Cluster(), nodeRow(cfg, [16]byte{})); err != nil {
+	if err := checkNotNewer(cfg, view.Version(), view.Cluster().Release); err != nil {
 		return nil, err
 	}
 	keys, err := record.KeysOf(view, from.Key)
@@ -175,7 +175,7 @@ func (r *restorer) identity() (*Identity, error) {
 		Incarnation: r.incarnation(nodeID(row)), Era: r.Era, Restoring: true, NewDir: true,
 		Seeds: seedsOf(r.view, nodeID(row)), ClusterKey: r.from.Key[:], SigningKey: r.signingKey, CACert: string(ca.CertPEM),
 		ClusterVersion: r.view.Cluster().FeatureLevel, ClusterRelease: r.view.Cluster().Release,
-		CAGeneration: r.view.Cluster().CaGeneration, AdminTLS: r.view.Cluster().AdminTls,
+		CAGeneration: r.view.Cluster().CaGeneration,
 	}
 	return id, id.certify(ca, time.Now())
 }

@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/store"
@@ -30,8 +29,8 @@ func (n *Node) generationProof(era store.Era, addr string, nonce []byte) []byte 
 // serveGeneration responds once a majority has registered this node. So one node that was restored
 // by mistake does not stop the others.
 func (n *Node) serveGeneration(_ context.Context, _ fabric.Peer, nonce []byte) ([]byte, error) {
-	if !n.isRegistered() || n.ClusterVersion() < version.V4 {
-		return nil, store.Errorf(store.KindUnavailable, "read generation", "this node is starting, or its upgrade is not finalized")
+	if !n.isRegistered() {
+		return nil, store.Errorf(store.KindUnavailable, "read generation", "this node is starting")
 	}
 	return n.generationProof(store.Era(n.root.View().Cluster().Era), n.cfg.Advertise, nonce), nil
 }
@@ -39,7 +38,7 @@ func (n *Node) serveGeneration(_ context.Context, _ fabric.Peer, nonce []byte) (
 // checkPeerIsNotRestored fails if the node at an address runs in a later restore of this cluster.
 func (n *Node) checkPeerIsNotRestored(ctx context.Context, addr string) error {
 	justJoined := n.id.NewDir && !n.isRegistered() // it may not know its generation yet
-	if justJoined || n.ClusterVersion() < version.V4 {
+	if justJoined {
 		return nil
 	}
 	nonce := []byte(rand.Text())

@@ -4,41 +4,42 @@ import (
 	"cmp"
 
 	"github.com/cairn-storage/cairn/internal/version"
+	"github.com/cairn-storage/cairn/node/config"
 )
 
 // Version identifies this build.
 var Version = version.Build
 
-// maxVersion is the newest cluster version that a node says it knows.
-func maxVersion(limit version.Cluster) version.Cluster { return cmp.Or(limit, version.Max) }
-
-// KnownVersions returns the cluster versions that the node can run at.
-func (n *Node) KnownVersions() version.Range {
-	return version.Range{Min: version.Min, Max: maxVersion(n.cfg.MaxVersion)}
+// knownVersions returns the cluster versions that a node says it runs at.
+func knownVersions(cfg *config.Config) version.Range {
+	newest := cmp.Or(cfg.MaxVersion, version.Max)
+	return version.Range{Min: min(version.Min, newest), Max: newest}
 }
 
 // ClusterVersion returns the latest version that the node has seen active, also in earlier runs.
 func (m *member) ClusterVersion() version.Cluster {
-	return max(version.Active(m.id.ClusterVersion), m.root.View().Version())
-}
-
-// hostVersion is ClusterVersion for the Raft host, which starts before the root client exists.
-func (n *Node) hostVersion() version.Cluster {
-	if n.fence.history.view.Load() == nil { // stored after n.root
-		return version.Active(n.id.ClusterVersion)
+	stored := version.Active(m.id.ClusterVersion)
+	view := m.fence.history.view.Load()
+	if view == nil { // the replicas open before the root client exists
+		return stored
 	}
-	return n.ClusterVersion()
+	return max(stored, view.Version())
 }
 
-// openVersion runs before any stored state is opened. It rejects a binary that does not fit the
-// directory, and rewrites an identity of the first release so that that release rejects it.
+// checkNotNewer rejects a cluster version that this binary does not know. One that is too old is
+// raised instead; see olddata.go.
+func checkNotNewer(cfg *config.Config, active version.Cluster, release string) error {
+	known := knownVersions(cfg)
+	return known.Check(Version, max(active, known.Min), release)
+}
+
+// openVersion runs before any stored state is opened. It rejects a binary that is too old for the
+// directory.
 func (n *Node) openVersion() error {
-	if err := n.KnownVersions().Check(Version, version.Active(n.id.ClusterVersion), n.id.ClusterRelease); err != nil || n.id.Format == identityFormat {
+	if err := checkNotNewer(n.cfg, version.Active(n.id.ClusterVersion), n.id.ClusterRelease); err != nil {
 		return err
 	}
-	if err := n.stored.amend(func(*Identity) {}); err != nil {
-		n.log.Warn("cannot update the format of the identity", "err", err) // a full disk must not stop the start
-	}
+	n.lockOutFirstRelease()
 	return nil
 }
 
@@ -56,7 +57,7 @@ func (n *Node) followVersion(saved *version.Cluster) {
 		*saved = active
 		n.log.Info("the cluster version is raised", "version", active)
 	}
-	if err := n.KnownVersions().Check(Version, active, row.Release); err != nil {
+	if err := checkNotNewer(n.cfg, active, row.Release); err != nil {
 		n.fatal(err)
 	}
 }

@@ -119,6 +119,13 @@ func (w *witness) trustedRun(peer placement.NodeID) uint64 {
 	return w.trusted[peer]
 }
 
+// distrust requires a new handshake with a peer.
+func (w *witness) distrust(peer placement.NodeID) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	delete(w.trusted, peer)
+}
+
 // takeNewcomer reports whether a handshake with a new process was done since the last call.
 func (w *witness) takeNewcomer() (was bool) {
 	w.mu.Lock()

@@ -58,8 +58,12 @@ func (n *Node) newWriter(ctx context.Context) (uint32, error) {
 	return w.Writer, nil
 }
 
-// spareWriter durably takes the next spare number. It returns 0 if there is none.
+// spareWriter durably takes the next spare number. It returns 0 if there is none, or if the
+// cluster must be raised before the node serves.
 func (n *Node) spareWriter() (w uint32, err error) {
+	if n.isOldCluster() {
+		return 0, nil
+	}
 	err = n.stored.amend(func(id *Identity) {
 		if id.SpareWriters > 0 && len(id.Former) == 0 {
 			id.Writer, id.SpareWriters = id.Writer+1, id.SpareWriters-1

@@ -45,7 +45,7 @@ func (p *PG) Sources() (sources []DiskID) {
 }
 
 // Redirected returns the row with the next generation in which a moving slot goes to another
-// disk, and its present target is an interim disk; p is unchanged. Such a row needs cluster version 4.
+// disk, and its present target is an interim disk; p is unchanged.
 func (p *PG) Redirected(slot int, to DiskID) (PG, error) {
 	if p.PrevOf(slot) == 0 || len(p.Interim) >= MaxInterim {
 		return PG{}, store.Errorf(store.KindInvalid, "redirect move", "slot %d of group %d is not moving, or was redirected too often", slot, p.ID)

@@ -11,8 +11,8 @@ import (
 const (
 	pgFormat          = 1
 	pgFormatReencoded = 2
-	pgFormatNarrowed  = 3 // needs cluster version 4
-	pgFormatInterim   = 4 // needs cluster version 4
+	pgFormatNarrowed  = 3
+	pgFormatInterim   = 4
 )
 
 // pgFixed is the length of a row without holders and prev.

@@ -44,21 +44,20 @@ type ReportReply struct {
 	ClusterMs         int64                  `protobuf:"varint,20,opt,name=cluster_ms,json=clusterMs,proto3" json:"cluster_ms,omitempty"`                                                                                                   // its cluster time when it answered
 	MetaMirrored      bool                   `protobuf:"varint,31,opt,name=meta_mirrored,json=metaMirrored,proto3" json:"meta_mirrored,omitempty"`                                                                                          // a data disk has a mirror of its metadata
 	MirrorProblem     string                 `protobuf:"bytes,32,opt,name=mirror_problem,json=mirrorProblem,proto3" json:"mirror_problem,omitempty"`                                                                                        // why none has
-	CollectionHeld    string                 `protobuf:"bytes,35,opt,name=collection_held,json=collectionHeld,proto3" json:"collection_held,omitempty"`                                                                                     // why it collects no orphans; absent in release 0.2.0
-	UnrecordedDrains  []uint32               `protobuf:"varint,36,rep,packed,name=unrecorded_drains,json=unrecordedDrains,proto3" json:"unrecorded_drains,omitempty"`                                                                       // drained disks that a sole voter still needs to start; from cluster version 4
-	MetaDrive         uint64                 `protobuf:"fixed64,37,opt,name=meta_drive,json=metaDrive,proto3" json:"meta_drive,omitempty"`                                                                                                  // see DiskBeat.drive; from cluster version 4
+	CollectionHeld    string                 `protobuf:"bytes,35,opt,name=collection_held,json=collectionHeld,proto3" json:"collection_held,omitempty"`                                                                                     // why it collects no orphans
+	UnrecordedDrains  []uint32               `protobuf:"varint,36,rep,packed,name=unrecorded_drains,json=unrecordedDrains,proto3" json:"unrecorded_drains,omitempty"`                                                                       // drained disks that a sole voter still needs to start
+	MetaDrive         uint64                 `protobuf:"fixed64,37,opt,name=meta_drive,json=metaDrive,proto3" json:"meta_drive,omitempty"`                                                                                                  // see DiskBeat.drive
 	CertificateExpiry map[string]int64       `protobuf:"bytes,33,rep,name=certificate_expiry,json=certificateExpiry,proto3" json:"certificate_expiry,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // Unix seconds, by use: ca, node, s3, nbd, admin
-	PlainAdminFrom    string                 `protobuf:"bytes,34,opt,name=plain_admin_from,json=plainAdminFrom,proto3" json:"plain_admin_from,omitempty"`                                                                                   // a host that recently used the admin API without TLS
 	Stalls            []*StallReport         `protobuf:"bytes,70,rep,name=stalls,proto3" json:"stalls,omitempty"`
 	Blocked           bool                   `protobuf:"varint,71,opt,name=blocked,proto3" json:"blocked,omitempty"`                                                                                                                     // a stalled disk blocks the report: it has no replicas and no disks
-	FewDescriptors    bool                   `protobuf:"varint,75,opt,name=few_descriptors,json=fewDescriptors,proto3" json:"few_descriptors,omitempty"`                                                                                 // it can open hardly any more files; only to nodes that know cluster version 4
+	FewDescriptors    bool                   `protobuf:"varint,75,opt,name=few_descriptors,json=fewDescriptors,proto3" json:"few_descriptors,omitempty"`                                                                                 // it can open hardly any more files
 	Journals          []*JournalReplicas     `protobuf:"bytes,72,rep,name=journals,proto3" json:"journals,omitempty"`                                                                                                                    // that have unflushed writes of the volumes that this process owns
 	OpenJournals      []*JournalReplicas     `protobuf:"bytes,73,rep,name=open_journals,json=openJournals,proto3" json:"open_journals,omitempty"`                                                                                        // that those volumes may write to next
-	Volumes           *VolumesReport         `protobuf:"bytes,74,opt,name=volumes,proto3" json:"volumes,omitempty"`                                                                                                                      // absent in release 0.2.0, and until the services start
-	CertificateStart  map[string]int64       `protobuf:"bytes,50,rep,name=certificate_start,json=certificateStart,proto3" json:"certificate_start,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // like certificate_expiry; absent in release 0.2.0
+	Volumes           *VolumesReport         `protobuf:"bytes,74,opt,name=volumes,proto3" json:"volumes,omitempty"`                                                                                                                      // absent until the services start
+	CertificateStart  map[string]int64       `protobuf:"bytes,50,rep,name=certificate_start,json=certificateStart,proto3" json:"certificate_start,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // like certificate_expiry
 	SplitFrom         []uint32               `protobuf:"varint,60,rep,packed,name=split_from,json=splitFrom,proto3" json:"split_from,omitempty"`                                                                                         // removed nodes that it has found running as a cluster of their own
-	RootKeys          *RootKeyReport         `protobuf:"bytes,51,opt,name=root_keys,json=rootKeys,proto3" json:"root_keys,omitempty"`                                                                                                    // absent in release 0.2.0, and until the services start
-	Listeners         []*ListenerReport      `protobuf:"bytes,90,rep,name=listeners,proto3" json:"listeners,omitempty"`                                                                                                                  // absent in release 0.2.0, and until the services start
+	RootKeys          *RootKeyReport         `protobuf:"bytes,51,opt,name=root_keys,json=rootKeys,proto3" json:"root_keys,omitempty"`                                                                                                    // absent until the services start
+	Listeners         []*ListenerReport      `protobuf:"bytes,90,rep,name=listeners,proto3" json:"listeners,omitempty"`                                                                                                                  // absent until the services start
 	OffsiteTarget     string                 `protobuf:"bytes,56,opt,name=offsite_target,json=offsiteTarget,proto3" json:"offsite_target,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
@@ -239,13 +238,6 @@ func (x *ReportReply) GetCertificateExpiry() map[string]int64 {
 		return x.CertificateExpiry
 	}
 	return nil
-}
-
-func (x *ReportReply) GetPlainAdminFrom() string {
-	if x != nil {
-		return x.PlainAdminFrom
-	}
-	return ""
 }
 
 func (x *ReportReply) GetStalls() []*StallReport {
@@ -544,12 +536,12 @@ type ReplicaReport struct {
 	Owed          *OwedReport            `protobuf:"bytes,8,opt,name=owed,proto3" json:"owed,omitempty"`                                      // the leader's alone
 	Voters        []uint32               `protobuf:"varint,9,rep,packed,name=voters,proto3" json:"voters,omitempty"`                          // nodes, by the newest configuration it knows
 	AheadTimeMs   int64                  `protobuf:"varint,20,opt,name=ahead_time_ms,json=aheadTimeMs,proto3" json:"ahead_time_ms,omitempty"` // its group time, if that is too far ahead of the cluster time
-	Backlog       *BacklogReport         `protobuf:"bytes,30,opt,name=backlog,proto3" json:"backlog,omitempty"`                               // of a leader, or of a replica that knows no leader; 0.2.0 sends none
+	Backlog       *BacklogReport         `protobuf:"bytes,30,opt,name=backlog,proto3" json:"backlog,omitempty"`                               // of a leader, or of a replica that knows no leader
 	Last          uint64                 `protobuf:"varint,31,opt,name=last,proto3" json:"last,omitempty"`                                    // the last index of its log
 	Unlisted      bool                   `protobuf:"varint,32,opt,name=unlisted,proto3" json:"unlisted,omitempty"`                            // its configuration lacks its incarnation, or has an earlier one as a voter
 	Leaderless    bool                   `protobuf:"varint,33,opt,name=leaderless,proto3" json:"leaderless,omitempty"`                        // it knows no leader
 	OutOfRoom     bool                   `protobuf:"varint,34,opt,name=out_of_room,json=outOfRoom,proto3" json:"out_of_room,omitempty"`       // it leads, and half of the voters were full when it last heard them
-	Stalled       bool                   `protobuf:"varint,35,opt,name=stalled,proto3" json:"stalled,omitempty"`                              // its node has waited for seconds for a descriptor, memory or quota; only to nodes that know cluster version 4
+	Stalled       bool                   `protobuf:"varint,35,opt,name=stalled,proto3" json:"stalled,omitempty"`                              // its node has waited for seconds for a descriptor, memory or quota
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1314,7 +1306,7 @@ type DiskReport struct {
 	Compaction     *JobReport             `protobuf:"bytes,13,opt,name=compaction,proto3" json:"compaction,omitempty"`                                                                                                     // in bytes of segments
 	DamagedSlots   map[uint32]uint32      `protobuf:"bytes,30,rep,name=damaged_slots,json=damagedSlots,proto3" json:"damaged_slots,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // by placement group, a bit for each slot with a bad shard
 	Failed         bool                   `protobuf:"varint,31,opt,name=failed,proto3" json:"failed,omitempty"`
-	Uncompared     bool                   `protobuf:"varint,32,opt,name=uncompared,proto3" json:"uncompared,omitempty"`                                   // since it was opened, so it may be an old image; from cluster version 4
+	Uncompared     bool                   `protobuf:"varint,32,opt,name=uncompared,proto3" json:"uncompared,omitempty"`                                   // since it was opened, so it may be an old image
 	UncomparedPgs  []uint32               `protobuf:"varint,33,rep,packed,name=uncompared_pgs,json=uncomparedPgs,proto3" json:"uncompared_pgs,omitempty"` // the same, if it holds only for these placement groups
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -1653,7 +1645,7 @@ var File_health_proto protoreflect.FileDescriptor
 const file_health_proto_rawDesc = "" +
 	"\n" +
 	"\fhealth.proto\x12\x05cairn\x1a\n" +
-	"call.proto\x1a\tjob.proto\x1a\vscrub.proto\"\x94\f\n" +
+	"call.proto\x1a\tjob.proto\x1a\vscrub.proto\"\xf0\v\n" +
 	"\vReportReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x14\n" +
 	"\x05build\x18\x02 \x01(\tR\x05build\x12\x19\n" +
@@ -1680,8 +1672,7 @@ const file_health_proto_rawDesc = "" +
 	"\x11unrecorded_drains\x18$ \x03(\rR\x10unrecordedDrains\x12\x1d\n" +
 	"\n" +
 	"meta_drive\x18% \x01(\x06R\tmetaDrive\x12X\n" +
-	"\x12certificate_expiry\x18! \x03(\v2).cairn.ReportReply.CertificateExpiryEntryR\x11certificateExpiry\x12(\n" +
-	"\x10plain_admin_from\x18\" \x01(\tR\x0eplainAdminFrom\x12*\n" +
+	"\x12certificate_expiry\x18! \x03(\v2).cairn.ReportReply.CertificateExpiryEntryR\x11certificateExpiry\x12*\n" +
 	"\x06stalls\x18F \x03(\v2\x12.cairn.StallReportR\x06stalls\x12\x18\n" +
 	"\ablocked\x18G \x01(\bR\ablocked\x12'\n" +
 	"\x0ffew_descriptors\x18K \x01(\bR\x0efewDescriptors\x122\n" +
@@ -1699,7 +1690,7 @@ const file_health_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1aC\n" +
 	"\x15CertificateStartEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\x9c\x01\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01J\x04\b\"\x10#\"\x9c\x01\n" +
 	"\x0eListenerReport\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x10\n" +

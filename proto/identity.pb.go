@@ -204,6 +204,7 @@ type HandshakeState struct {
 	Incarnation   string                 `protobuf:"bytes,2,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
 	Checkpoint    uint64                 `protobuf:"varint,3,opt,name=checkpoint,proto3" json:"checkpoint,omitempty"`                                                                         // the sender's durable counter for the receiver
 	Witnessed     map[string]uint64      `protobuf:"bytes,4,rep,name=witnessed,proto3" json:"witnessed,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // the receiver's highest counter, by its incarnation
+	MaxVersion    uint32                 `protobuf:"varint,5,opt,name=max_version,json=maxVersion,proto3" json:"max_version,omitempty"`                                                       // the newest cluster version that the sender knows; absent before release 0.4.0
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -264,6 +265,13 @@ func (x *HandshakeState) GetWitnessed() map[string]uint64 {
 		return x.Witnessed
 	}
 	return nil
+}
+
+func (x *HandshakeState) GetMaxVersion() uint32 {
+	if x != nil {
+		return x.MaxVersion
+	}
+	return 0
 }
 
 // ReplaceDiskRequest formats the empty directory at a configured path.
@@ -549,14 +557,16 @@ const file_identity_proto_rawDesc = "" +
 	"\x05state\x18\x01 \x01(\v2\x15.cairn.HandshakeStateR\x05state\x12\x1e\n" +
 	"\n" +
 	"superseded\x18\x02 \x01(\bR\n" +
-	"superseded\"\xe6\x01\n" +
+	"superseded\"\x87\x02\n" +
 	"\x0eHandshakeState\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\x06R\x03run\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x1e\n" +
 	"\n" +
 	"checkpoint\x18\x03 \x01(\x04R\n" +
 	"checkpoint\x12B\n" +
-	"\twitnessed\x18\x04 \x03(\v2$.cairn.HandshakeState.WitnessedEntryR\twitnessed\x1a<\n" +
+	"\twitnessed\x18\x04 \x03(\v2$.cairn.HandshakeState.WitnessedEntryR\twitnessed\x12\x1f\n" +
+	"\vmax_version\x18\x05 \x01(\rR\n" +
+	"maxVersion\x1a<\n" +
 	"\x0eWitnessedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\"G\n" +
@@ -575,10 +585,9 @@ const file_identity_proto_rawDesc = "" +
 	"\x05nodes\x18\x01 \x03(\v2\x12.cairn.NodeAddressR\x05nodes\"5\n" +
 	"\vNodeAddress\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x12\n" +
-	"\x04addr\x18\x02 \x01(\tR\x04addr2\xed\x03\n" +
+	"\x04addr\x18\x02 \x01(\tR\x04addr2\xb3\x03\n" +
 	"\bIdentity\x125\n" +
-	"\x04Join\x12\x12.cairn.JoinRequest\x1a\x10.cairn.JoinReply\"\a\x82\xb5\x18\x03\b\x85\x04\x128\n" +
-	"\x05Renew\x12\x13.cairn.RenewRequest\x1a\x11.cairn.RenewReply\"\a\x82\xb5\x18\x03\b\x87\x04\x12@\n" +
+	"\x04Join\x12\x12.cairn.JoinRequest\x1a\x10.cairn.JoinReply\"\a\x82\xb5\x18\x03\b\x85\x04\x12@\n" +
 	"\vRenewLapsed\x12\x13.cairn.RenewRequest\x1a\x11.cairn.RenewReply\"\t\x82\xb5\x18\x05\b\xaa\x04\x10\x01\x129\n" +
 	"\bPresence\x12\f.cairn.Empty\x1a\x14.cairn.PresenceReply\"\t\x82\xb5\x18\x05\b\xa1\x04\x10\x01\x12H\n" +
 	"\tHandshake\x12\x17.cairn.HandshakeRequest\x1a\x15.cairn.HandshakeReply\"\v\x82\xb5\x18\a\b\xa2\x04\x10\x01\x18\x01\x12@\n" +
@@ -629,29 +638,27 @@ var file_identity_proto_depIdxs = []int32{
 	9,  // 2: cairn.HandshakeState.witnessed:type_name -> cairn.HandshakeState.WitnessedEntry
 	8,  // 3: cairn.Addresses.nodes:type_name -> cairn.NodeAddress
 	10, // 4: cairn.Identity.Join:input_type -> cairn.JoinRequest
-	11, // 5: cairn.Identity.Renew:input_type -> cairn.RenewRequest
-	11, // 6: cairn.Identity.RenewLapsed:input_type -> cairn.RenewRequest
-	12, // 7: cairn.Identity.Presence:input_type -> cairn.Empty
-	1,  // 8: cairn.Identity.Handshake:input_type -> cairn.HandshakeRequest
-	7,  // 9: cairn.Identity.ExchangeAddresses:input_type -> cairn.Addresses
-	12, // 10: cairn.Identity.GivenUp:input_type -> cairn.Empty
-	13, // 11: cairn.Identity.Generation:input_type -> cairn.Bytes
-	4,  // 12: cairn.Disks.Replace:input_type -> cairn.ReplaceDiskRequest
-	5,  // 13: cairn.Disks.Add:input_type -> cairn.AddDiskRequest
-	4,  // 14: cairn.Disks.Reopen:input_type -> cairn.ReplaceDiskRequest
-	14, // 15: cairn.Identity.Join:output_type -> cairn.JoinReply
-	15, // 16: cairn.Identity.Renew:output_type -> cairn.RenewReply
-	15, // 17: cairn.Identity.RenewLapsed:output_type -> cairn.RenewReply
-	0,  // 18: cairn.Identity.Presence:output_type -> cairn.PresenceReply
-	2,  // 19: cairn.Identity.Handshake:output_type -> cairn.HandshakeReply
-	7,  // 20: cairn.Identity.ExchangeAddresses:output_type -> cairn.Addresses
-	16, // 21: cairn.Identity.GivenUp:output_type -> cairn.LostNodes
-	13, // 22: cairn.Identity.Generation:output_type -> cairn.Bytes
-	6,  // 23: cairn.Disks.Replace:output_type -> cairn.ReplaceDiskReply
-	6,  // 24: cairn.Disks.Add:output_type -> cairn.ReplaceDiskReply
-	6,  // 25: cairn.Disks.Reopen:output_type -> cairn.ReplaceDiskReply
-	15, // [15:26] is the sub-list for method output_type
-	4,  // [4:15] is the sub-list for method input_type
+	11, // 5: cairn.Identity.RenewLapsed:input_type -> cairn.RenewRequest
+	12, // 6: cairn.Identity.Presence:input_type -> cairn.Empty
+	1,  // 7: cairn.Identity.Handshake:input_type -> cairn.HandshakeRequest
+	7,  // 8: cairn.Identity.ExchangeAddresses:input_type -> cairn.Addresses
+	12, // 9: cairn.Identity.GivenUp:input_type -> cairn.Empty
+	13, // 10: cairn.Identity.Generation:input_type -> cairn.Bytes
+	4,  // 11: cairn.Disks.Replace:input_type -> cairn.ReplaceDiskRequest
+	5,  // 12: cairn.Disks.Add:input_type -> cairn.AddDiskRequest
+	4,  // 13: cairn.Disks.Reopen:input_type -> cairn.ReplaceDiskRequest
+	14, // 14: cairn.Identity.Join:output_type -> cairn.JoinReply
+	15, // 15: cairn.Identity.RenewLapsed:output_type -> cairn.RenewReply
+	0,  // 16: cairn.Identity.Presence:output_type -> cairn.PresenceReply
+	2,  // 17: cairn.Identity.Handshake:output_type -> cairn.HandshakeReply
+	7,  // 18: cairn.Identity.ExchangeAddresses:output_type -> cairn.Addresses
+	16, // 19: cairn.Identity.GivenUp:output_type -> cairn.LostNodes
+	13, // 20: cairn.Identity.Generation:output_type -> cairn.Bytes
+	6,  // 21: cairn.Disks.Replace:output_type -> cairn.ReplaceDiskReply
+	6,  // 22: cairn.Disks.Add:output_type -> cairn.ReplaceDiskReply
+	6,  // 23: cairn.Disks.Reopen:output_type -> cairn.ReplaceDiskReply
+	14, // [14:24] is the sub-list for method output_type
+	4,  // [4:14] is the sub-list for method input_type
 	4,  // [4:4] is the sub-list for extension type_name
 	4,  // [4:4] is the sub-list for extension extendee
 	0,  // [0:4] is the sub-list for field type_name

@@ -28,7 +28,7 @@ type AppendJournalRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Disk          uint32                 `protobuf:"varint,1,opt,name=disk,proto3" json:"disk,omitempty"`
 	Appends       []*JournalAppend       `protobuf:"bytes,2,rep,name=appends,proto3" json:"appends,omitempty"`
-	Sync          bool                   `protobuf:"varint,3,opt,name=sync,proto3" json:"sync,omitempty"` // the disk syncs before the reply; since cluster version 4
+	Sync          bool                   `protobuf:"varint,3,opt,name=sync,proto3" json:"sync,omitempty"` // the disk syncs before the reply
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -360,7 +360,7 @@ type MetaCommand_Retire struct {
 }
 
 type MetaCommand_BeginGeneration struct {
-	BeginGeneration uint32 `protobuf:"varint,20,opt,name=begin_generation,json=beginGeneration,proto3,oneof"` // a store.Era, after a recovery with loss; since cluster version 4
+	BeginGeneration uint32 `protobuf:"varint,20,opt,name=begin_generation,json=beginGeneration,proto3,oneof"` // a store.Era, after a recovery with loss
 }
 
 func (*MetaCommand_Run) isMetaCommand_Cmd() {}
@@ -1925,7 +1925,7 @@ type MetaAskRequest struct {
 	Ns    uint64                 `protobuf:"varint,4,opt,name=ns,proto3" json:"ns,omitempty"`
 	Key   []byte                 `protobuf:"bytes,5,opt,name=key,proto3" json:"key,omitempty"`
 	Query []byte                 `protobuf:"bytes,6,opt,name=query,proto3" json:"query,omitempty"`
-	// Of Ask, since cluster version 4: the caller's replica of the group, and its term after the query began.
+	// Of Ask: the caller's replica of the group, and its term after the query began.
 	Incarnation   []byte `protobuf:"bytes,7,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
 	Term          uint64 `protobuf:"varint,8,opt,name=term,proto3" json:"term,omitempty"`
 	unknownFields protoimpl.UnknownFields

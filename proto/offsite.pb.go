@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: offsite.proto
 
-// Off-site backups; see docs/internals/offsite.md. All of it needs cluster version 4.
+// Off-site backups; see docs/internals/offsite.md.
 
 package proto
 

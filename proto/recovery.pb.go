@@ -28,7 +28,7 @@ type LostNodes struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Nodes         []uint32               `protobuf:"varint,1,rep,packed,name=nodes,proto3" json:"nodes,omitempty"`
 	Era           uint32                 `protobuf:"varint,2,opt,name=era,proto3" json:"era,omitempty"`                                 // of a fence: the generation that the recovery begins, or 0
-	MaxVersion    uint32                 `protobuf:"varint,3,opt,name=max_version,json=maxVersion,proto3" json:"max_version,omitempty"` // the newest cluster version that the coordinator knows; absent in release 0.2.0
+	MaxVersion    uint32                 `protobuf:"varint,3,opt,name=max_version,json=maxVersion,proto3" json:"max_version,omitempty"` // 4; a survivor of release 0.3.0 requires it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -85,15 +85,14 @@ func (x *LostNodes) GetMaxVersion() uint32 {
 }
 
 type SurvivorReport struct {
-	state      protoimpl.MessageState `protogen:"open.v1"`
-	Replicas   []*SurvivingReplica    `protobuf:"bytes,1,rep,name=replicas,proto3" json:"replicas,omitempty"`
-	Responding []uint32               `protobuf:"varint,2,rep,packed,name=responding,proto3" json:"responding,omitempty"` // of the nodes that are said to be lost
-	// The rest is absent in release 0.2.0.
-	MaxVersion    uint32   `protobuf:"varint,3,opt,name=max_version,json=maxVersion,proto3" json:"max_version,omitempty"` // the newest cluster version that the node knows
-	Era           uint32   `protobuf:"varint,4,opt,name=era,proto3" json:"era,omitempty"`                                 // the latest generation that it has heard of
-	Epoch         uint64   `protobuf:"varint,5,opt,name=epoch,proto3" json:"epoch,omitempty"`                             // of its copy of the map
-	Nodes         []uint32 `protobuf:"varint,6,rep,packed,name=nodes,proto3" json:"nodes,omitempty"`                      // in that copy
-	Groups        []uint32 `protobuf:"varint,7,rep,packed,name=groups,proto3" json:"groups,omitempty"`                    // the same
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Replicas      []*SurvivingReplica    `protobuf:"bytes,1,rep,name=replicas,proto3" json:"replicas,omitempty"`
+	Responding    []uint32               `protobuf:"varint,2,rep,packed,name=responding,proto3" json:"responding,omitempty"`            // of the nodes that are said to be lost
+	MaxVersion    uint32                 `protobuf:"varint,3,opt,name=max_version,json=maxVersion,proto3" json:"max_version,omitempty"` // 4; a coordinator of release 0.3.0 requires it
+	Era           uint32                 `protobuf:"varint,4,opt,name=era,proto3" json:"era,omitempty"`                                 // the latest generation that it has heard of
+	Epoch         uint64                 `protobuf:"varint,5,opt,name=epoch,proto3" json:"epoch,omitempty"`                             // of its copy of the map
+	Nodes         []uint32               `protobuf:"varint,6,rep,packed,name=nodes,proto3" json:"nodes,omitempty"`                      // in that copy
+	Groups        []uint32               `protobuf:"varint,7,rep,packed,name=groups,proto3" json:"groups,omitempty"`                    // the same
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -346,7 +345,7 @@ type ForceRequest struct {
 	LastTerm      uint64                 `protobuf:"varint,3,opt,name=last_term,json=lastTerm,proto3" json:"last_term,omitempty"`
 	Term          uint64                 `protobuf:"varint,4,opt,name=term,proto3" json:"term,omitempty"` // above that of every surviving replica
 	Voters        []uint32               `protobuf:"varint,5,rep,packed,name=voters,proto3" json:"voters,omitempty"`
-	Command       []byte                 `protobuf:"bytes,6,opt,name=command,proto3" json:"command,omitempty"` // if set, it is appended before the new voters; since cluster version 4
+	Command       []byte                 `protobuf:"bytes,6,opt,name=command,proto3" json:"command,omitempty"` // if set, it is appended before the new voters
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

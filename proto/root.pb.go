@@ -44,7 +44,7 @@ type ClusterRow struct {
 	CaGeneration   uint32                 `protobuf:"varint,13,opt,name=ca_generation,json=caGeneration,proto3" json:"ca_generation,omitempty"`  // counts the steps of rotations
 	FormerCaCert   []byte                 `protobuf:"bytes,14,opt,name=former_ca_cert,json=formerCaCert,proto3" json:"former_ca_cert,omitempty"` // PEM; still trusted, during a rotation
 	CaLinks        []byte                 `protobuf:"bytes,15,opt,name=ca_links,json=caLinks,proto3" json:"ca_links,omitempty"`                  // PEM; see pki.CA.Rotate
-	Importing      bool                   `protobuf:"varint,17,opt,name=importing,proto3" json:"importing,omitempty"`                            // it is being restored from an off-site backup; since cluster version 4
+	Importing      bool                   `protobuf:"varint,17,opt,name=importing,proto3" json:"importing,omitempty"`                            // it is being restored from an off-site backup
 	JobsHeld       bool                   `protobuf:"varint,18,opt,name=jobs_held,json=jobsHeld,proto3" json:"jobs_held,omitempty"`              // since that restore, until it is accepted
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -1913,7 +1913,7 @@ func (x *Import) GetLast() bool {
 }
 
 // BeginGeneration moves all counters to a new generation and holds collection, unless the cluster
-// is in that generation already. It raises the cluster version to 4.
+// is in that generation already. It raises an older cluster version to 4.
 type BeginGeneration struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Era           uint32                 `protobuf:"varint,1,opt,name=era,proto3" json:"era,omitempty"`
@@ -2144,6 +2144,7 @@ type Finalize struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Version       uint32                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
 	Release       string                 `protobuf:"bytes,2,opt,name=release,proto3" json:"release,omitempty"`
+	OldCluster    bool                   `protobuf:"varint,3,opt,name=old_cluster,json=oldCluster,proto3" json:"old_cluster,omitempty"` // raise it only from below version 4, and then whatever the nodes know
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2192,7 +2193,14 @@ func (x *Finalize) GetRelease() string {
 	return ""
 }
 
-// RotateCA replaces the CA, if its generation is still this one. Since cluster version 3.
+func (x *Finalize) GetOldCluster() bool {
+	if x != nil {
+		return x.OldCluster
+	}
+	return false
+}
+
+// RotateCA replaces the CA, if its generation is still this one.
 type RotateCA struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Generation    uint32                 `protobuf:"varint,1,opt,name=generation,proto3" json:"generation,omitempty"`
@@ -4653,10 +4661,12 @@ const file_root_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x14\n" +
 	"\x05disks\x18\x02 \x03(\rR\x05disks\x12\x1d\n" +
 	"\n" +
-	"cluster_id\x18\x03 \x01(\fR\tclusterId\">\n" +
+	"cluster_id\x18\x03 \x01(\fR\tclusterId\"_\n" +
 	"\bFinalize\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x18\n" +
-	"\arelease\x18\x02 \x01(\tR\arelease\"s\n" +
+	"\arelease\x18\x02 \x01(\tR\arelease\x12\x1f\n" +
+	"\vold_cluster\x18\x03 \x01(\bR\n" +
+	"oldCluster\"s\n" +
 	"\bRotateCA\x12\x1e\n" +
 	"\n" +
 	"generation\x18\x01 \x01(\rR\n" +

@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/root"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/server/keyguard"
@@ -23,11 +22,7 @@ func (s *Server) guardRootKeys() *keyguard.Guard {
 
 // keyGeneration implements kms.Generation.
 func (s *Server) keyGeneration() store.Era {
-	view := s.node.Root().View()
-	if view.Version() < version.V4 {
-		return 0
-	}
-	return store.Era(view.Cluster().GetEra())
+	return store.Era(s.node.Root().View().Cluster().GetEra())
 }
 
 // atRoot binds a call to the root client of a node that is running when the call is made.

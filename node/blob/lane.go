@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/capacity"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -51,7 +50,7 @@ type sharedPack struct {
 // packs reports whether a put may share a pack.
 func (c *Client) packs(ctx context.Context, o store.Owner, class store.Class, n int) bool {
 	return n > 0 && n < store.SmallBlob && len(o.Key) <= maxOwnerKey && class.Known() &&
-		slices.Contains(c.packed, o.NS.Kind()) && !capacity.UsesReserve(ctx) && c.view.Version() >= version.V3
+		slices.Contains(c.packed, o.NS.Kind()) && !capacity.UsesReserve(ctx)
 }
 
 // putSmall stores a payload alone, or in a pack with others.

@@ -12,11 +12,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/data/disk"
-	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
-	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -30,11 +27,9 @@ func (s syncing) Write(ctx context.Context, node placement.NodeID, d placement.D
 	return s.Shards.Write(ctx, node, d, sh, gen, body, crc)
 }
 
-func packingBench(t *testing.T, v version.Cluster) *bench {
+func packingBench(t *testing.T) *bench {
 	b := newBench(t, 2)
 	b.shards, b.packed = syncing{b.fake}, []store.Kind{store.KindObject}
-	require.NoError(t, b.view.Update([]*pb.Row{{Key: []byte{'Z'}, Value: root.EncodeRow(&pb.ClusterRow{FeatureLevel: uint32(v)})}}, 3, false))
-	require.Equal(t, v, b.view.Version())
 	return b
 }
 
@@ -71,10 +66,9 @@ func (b *bench) crowd(t *testing.T, ns store.NS) int {
 
 func TestConcurrentSmallPutsShareBlobs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := packingBench(t, version.V3)
+		b := packingBench(t)
 		require.Less(t, b.crowd(t, 1), 32)
 		require.Equal(t, 320, b.crowd(t, store.MakeNS(store.KindBlock, 1)), "its rows cannot follow a pack")
-		require.Equal(t, 320, packingBench(t, version.Baseline).crowd(t, 1), "older nodes do not know packs")
 
 		time.Sleep(maxLinger)
 		for range 3 {

@@ -76,8 +76,7 @@ func (c *Client) Delete(ctx context.Context, to placement.NodeID, d placement.Di
 	return err
 }
 
-// DropTombstone lets a disk take shards of a blob again; see [disk.Disk.DropTombstone]. Nodes of
-// releases before cluster version 4 reject the call, and keep the tombstone until it expires.
+// DropTombstone lets a disk take shards of a blob again; see [disk.Disk.DropTombstone].
 func (c *Client) DropTombstone(ctx context.Context, to placement.NodeID, d placement.DiskID, blob store.BlobID) error {
 	_, err := rpc.DataDropTombstone.Call(ctx, c.fabric, to, &pb.DeleteBlobsRequest{Disk: uint32(d), Blobs: blob[:]})
 	return err

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
@@ -79,9 +78,6 @@ func (f *Filler) deleted(ctx context.Context, pg *placement.PG, blob store.BlobI
 // reencodeOverTombstones re-encodes a blob that a disk of the target has deleted, if it is in use.
 func (f *Filler) reencodeOverTombstones(ctx context.Context, pg *placement.PG, blob store.BlobID) (int, error) {
 	if used, err := f.inUse(ctx, blob); !used {
-		return 0, err
-	}
-	if err := f.cfg.Root.Require(ctx, "re-encode a blob that a disk has deleted", version.V4); err != nil {
 		return 0, err
 	}
 	for _, d := range pg.Target.Holders {

@@ -14,12 +14,8 @@ import (
 type backlog struct {
 	missing map[placement.PGID][]*pb.MissingShards
 	unknown []uint32 // the groups whose backlog is not known in full
-	// summaries are from leaders of 0.2.0, which name the disks that lack shards but not the blobs.
-	summaries []*pb.OwedReport
-	lacking   idSet[placement.DiskID] // the disks that they name
 
-	damaged      map[placement.PGID]uint16 // a bit for each slot with a bad shard
-	damagedDisks map[placement.DiskID]bool // of nodes of 0.2.0, which do not name the slots
+	damaged map[placement.PGID]uint16 // a bit for each slot with a bad shard
 
 	uncompared map[placement.DiskID]*pb.DiskReport // may be old images, which lack any number of shards
 }
@@ -27,7 +23,7 @@ type backlog struct {
 func (f *Facts) backlog() *backlog {
 	b := &backlog{
 		missing: map[placement.PGID][]*pb.MissingShards{}, unknown: []uint32{},
-		damaged: map[placement.PGID]uint16{}, damagedDisks: map[placement.DiskID]bool{},
+		damaged:    map[placement.PGID]uint16{},
 		uncompared: map[placement.DiskID]*pb.DiskReport{},
 	}
 	for _, g := range f.Groups {
@@ -46,9 +42,6 @@ func (f *Facts) backlog() *backlog {
 		if r.GetUncompared() || len(r.GetUncomparedPgs()) > 0 {
 			b.uncompared[placement.DiskID(d.Id)] = r
 		}
-		if r.GetBad() > 0 && len(r.DamagedSlots) == 0 {
-			b.damagedDisks[placement.DiskID(d.Id)] = true
-		}
 	}
 	return b
 }
@@ -65,16 +58,8 @@ func DebtsKnown(r *pb.ReplicaReport) bool { return r.GetOwed() != nil && !r.Owed
 func (f *Facts) addBacklog(b *backlog, g *pb.GroupRow) {
 	r, current := f.backlogSource(g)
 	b.add(r.GetBacklog().GetMissing())
-	switch {
-	case !current, r.Backlog.GetIncomplete(), r.Backlog == nil && !DebtsKnown(r):
+	if !current || r.Backlog == nil || r.Backlog.Incomplete {
 		b.unknown = append(b.unknown, g.Id)
-	case r.Backlog == nil:
-		b.summaries = append(b.summaries, r.Owed)
-		for d, shards := range r.Owed.DebtsByDisk {
-			if shards > 0 {
-				b.lacking.add(placement.DiskID(d))
-			}
-		}
 	}
 }
 
@@ -104,9 +89,9 @@ func (f *Facts) backlogSource(g *pb.GroupRow) (best *pb.ReplicaReport, current b
 	return best, best != nil && quorum >= placement.ReadQuorum(len(voters)) && max(best.Commit, best.Applied) >= last
 }
 
-// damagedIn returns the slots of a placement group that have a bad shard, or may have one.
+// damagedIn returns the slots of a placement group that have a bad shard.
 func (b *backlog) damagedIn(pg *placement.PG) uint16 {
-	return b.damaged[pg.ID] | slotsOn(pg, func(d placement.DiskID) bool { return b.damagedDisks[d] })
+	return b.damaged[pg.ID]
 }
 
 // uncomparedIn returns the slots of a placement group whose disks may be old images.
@@ -122,10 +107,7 @@ func (b *backlog) unlistedIn(pg *placement.PG) uint16 {
 	if len(b.unknown) > 0 {
 		return slotsOn(pg, func(placement.DiskID) bool { return true })
 	}
-	if len(b.summaries) == 0 {
-		return 0
-	}
-	return slotsOn(pg, b.lacking.has)
+	return 0
 }
 
 // missingIn returns the slots that blobs lack. An entry from before a re-encoding can name more
@@ -163,11 +145,6 @@ func (o *Outlook) debts() Debts {
 		for _, m := range o.backlog.missing[pg.ID] {
 			absent := missingIn(pg, m) | slotsOn(pg, func(d placement.DiskID) bool { return !o.serves(d) })
 			add(uint32(max(parity[pg.Policy]-bits.OnesCount16(absent), 0)), m.Blobs, timeOfMs(m.OldestMs))
-		}
-	}
-	for _, s := range o.backlog.summaries {
-		for left, blobs := range s.DebtsByLeft {
-			add(left, blobs, timeOfMs(s.OldestDebtMs))
 		}
 	}
 	for _, g := range o.f.Groups {

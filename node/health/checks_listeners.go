@@ -64,8 +64,8 @@ func (f *Facts) listeners() (all []Listener) {
 	return all
 }
 
-// withoutListeners returns the nodes whose listeners are unknown: they are down, starting, or of an
-// earlier release. The nodes of a dev cluster share a process, and only one of them reports.
+// withoutListeners returns the nodes whose listeners are unknown: they are down or starting.
+// The nodes of a dev cluster share a process, and only one of them reports.
 func (f *Facts) withoutListeners() (names []string) {
 	process := func(r *pb.ReportReply) string {
 		return fmt.Sprint(r.GetHost().GetHost(), " ", r.GetHost().GetBoot(), " ", r.GetProcess().GetPid())

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/client"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/offsite/record"
 	"github.com/cairn-storage/cairn/node/root"
 )
@@ -106,8 +105,6 @@ func findOffsite(v *view) (found []Condition) {
 	const hurry = "see `cairn offsite run` for the progress or the error, and check offsite.bandwidth"
 	late := 2*s.Interval.Duration() + offsiteGrace
 	switch {
-	case version.Active(v.Facts.Cluster.GetFeatureLevel()) < version.V4:
-		add("offsite-late", Warning, "off-site backups cannot begin until the upgrade is finalized", "run `cairn upgrade finalize`")
 	case s.Newest == nil && !s.Since.IsZero() && v.Now.Sub(s.Since) > late+firstOffsite:
 		add("offsite-late", Warning, fmt.Sprintf("there is no complete off-site point after %s", Rough(seconds(v.Now.Sub(s.Since)))), hurry)
 	case s.Newest == nil:

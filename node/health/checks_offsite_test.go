@@ -23,7 +23,6 @@ func TestOffsiteConditions(t *testing.T) {
 		"warning offsite-late":           func(f *Facts) { f.Now = now.Add(3 * time.Hour) },
 		"warning offsite-late: never":    func(f *Facts) { f.Now, f.Offsite.Newest = now.Add(48*time.Hour), nil },
 		"warning offsite-late: silent":   func(f *Facts) { f.Now, f.Reports = now.Add(3*time.Hour), nil },
-		"warning offsite-late: upgrade":  func(f *Facts) { f.Cluster.FeatureLevel, f.Offsite = 3, client.OffsiteStatus{} },
 		"info no-offsite-backup: so far": func(f *Facts) { f.Offsite.Newest = nil },
 		"warning offsite-failed":         func(f *Facts) { f.Offsite.Error = "full" },
 		"warning offsite-damaged":        func(f *Facts) { f.Offsite.Verified = &client.OffsiteVerification{Faults: 1} },

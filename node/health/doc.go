@@ -35,9 +35,6 @@
 //     the acknowledgement rule is relied on.
 //   - Unflushed volume writes survive what their journal replicas do, as their owner reports.
 //
-// Nodes of 0.2.0 report no stalls, and their backlog only as of the last repair pass. They
-// count on that evidence, so that they can be upgraded.
-//
 // The JSON of the types here is the admin API's and the command line's. Fields are
 // added, never renamed or removed.
 //

@@ -88,11 +88,6 @@ func TestWorstDataLimitsThePromise(t *testing.T) {
 		"damaged shard": func(f *Facts) {
 			f.Reports[2].Disks[0].DamagedSlots = map[uint32]uint32{uint32(large(f).ID): 1 << slices.Index(large(f).Holders, 2)}
 		},
-		"backlog of 0.2.0": func(f *Facts) {
-			leader := f.Reports[1].Replicas[1]
-			leader.Backlog, leader.Owed = nil, &pb.OwedReport{DebtsByLeft: map[uint32]uint64{2: 1}, DebtsByDisk: map[uint32]uint64{2: 1}}
-		},
-		"damage of 0.2.0": func(f *Facts) { f.Reports[2].Disks[0].Bad = 1 },
 		"uncompared disk": func(f *Facts) { f.Reports[2].Disks[0].Uncompared = true },
 		"hung disk":       func(f *Facts) { f.Reports[2].Stalls = []*pb.StallReport{{Disk: 2, ForMs: 10_000}} },
 		"failed disk":     func(f *Facts) { f.Reports[2].Disks[0].Failed = true },

@@ -2,13 +2,10 @@ package health
 
 import (
 	"context"
-	"errors"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/rpc"
 	pb "github.com/cairn-storage/cairn/proto"
@@ -54,18 +51,13 @@ func (s *Server) begin() bool {
 	return !s.closed
 }
 
-func (s *Server) handle(ctx context.Context, from fabric.Peer, _ *pb.Empty) (*pb.ReportReply, error) {
+func (s *Server) handle(ctx context.Context, _ fabric.Peer, _ *pb.Empty) (*pb.ReportReply, error) {
 	if !s.begin() {
 		return nil, store.Errorf(store.KindUnavailable, "report", "the node is stopping")
 	}
 	defer s.running.Done()
 	stalls := s.source.Stalls()
 	r := s.unlessBlocked(len(stalls) > 0, func() *pb.ReportReply { return s.source.report(ctx, stalls) })
-	if from.Node != s.source.Node && !readsStallFields(s.source.View.Node(from.Node)) {
-		if err := withheld(r); err != nil {
-			return nil, store.Errorf(store.KindUnavailable, "report", "%w", err)
-		}
-	}
 	if r == nil {
 		r = s.source.basics(stalls)
 		r.Blocked = true
@@ -73,31 +65,6 @@ func (s *Server) handle(ctx context.Context, from fabric.Peer, _ *pb.Empty) (*pb
 	// The clocks are read last, so that they are as new as the answer.
 	r.ClockMs, r.ClusterMs = s.source.Clock.System().UnixMilli(), s.source.Clock.Now().UnixMilli()
 	return r, nil
-}
-
-var (
-	errStalled        = errors.New("it waits for a file descriptor, memory or quota; raise the node's limit")
-	errFewDescriptors = errors.New("it can open hardly any more files; raise the node's limit")
-)
-
-// withheld returns the error that a node of release 0.2.0 gets in place of a report that it would
-// misread, or nil. r is nil if the report is blocked.
-func withheld(r *pb.ReportReply) error {
-	switch {
-	case r == nil:
-		return errBlocked
-	case slices.ContainsFunc(r.Replicas, (*pb.ReplicaReport).GetStalled):
-		return errStalled
-	case r.FewDescriptors:
-		return errFewDescriptors
-	}
-	return nil
-}
-
-// readsStallFields reports whether a node reads the fields that [withheld] looks at.
-// Release 0.2.0 would take such a report for that of a working node.
-func readsStallFields(caller *pb.NodeRow) bool {
-	return version.Cluster(caller.GetMaxVersion()) >= version.V4
 }
 
 // unlessBlocked returns the result of report, or nil if a stalled disk holds it up. While one

@@ -186,7 +186,7 @@ func (f *Facts) replicaStatus(node, group uint32, leader *pb.ReplicaReport) Repl
 		r.fitness = stuck
 	case rep.Stalled:
 		r.State = stalledWord
-		r.Reason = errStalled.Error()
+		r.Reason = "it waits for a file descriptor, memory or quota; raise the node's limit"
 		r.fitness = stuck
 	case rep.Muted:
 		r.State = "muted"
@@ -212,7 +212,7 @@ func (f *Facts) fitnessOf(node uint32, rep, leader *pb.ReplicaReport) (fitness, 
 	case slices.ContainsFunc(report.MetaScrubs, quarantined):
 		return votes, "its metadata is damaged and is being replaced"
 	case report.FewDescriptors:
-		return votes, errFewDescriptors.Error()
+		return votes, "it can open hardly any more files; raise the node's limit"
 	case rep.Applied+maxLag < leader.GetApplied():
 		return votes, fmt.Sprintf("it is more than %d entries behind", maxLag)
 	case rep.Leaderless && leader != nil:

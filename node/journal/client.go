@@ -8,7 +8,6 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/arena"
 	"github.com/cairn-storage/cairn/internal/rounds"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/journal/holder"
@@ -76,9 +75,6 @@ func (c *Client) Append(ctx context.Context, id uint32, s store.Segment, epoch u
 
 // AppendSync implements [store.Journals].
 func (c *Client) AppendSync(ctx context.Context, id uint32, s store.Segment, epoch uint64, records []store.Record) (uint64, error) {
-	if c.view.Version() < version.V4 {
-		return 0, c.Append(ctx, id, s, epoch, records)
-	}
 	return c.lane(id).syncing.appendRecords(ctx, s, epoch, records)
 }
 

@@ -14,7 +14,6 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/pki"
@@ -50,10 +49,6 @@ func (c *cell) add(zone string, node uint32, disks ...uint32) {
 		c.rows = append(c.rows, &pb.Row{Key: rowKey('D', d), Value: root.EncodeRow(&pb.DiskRow{Id: d, Node: node, Bytes: 1 << 40})})
 		c.disk[d] = &pb.DiskBeat{Disk: d, Journal: &pb.JournalBeat{}}
 	}
-}
-
-func (c *cell) setVersion(v version.Cluster) {
-	c.rows = append(c.rows, &pb.Row{Key: []byte{'Z'}, Value: root.EncodeRow(&pb.ClusterRow{FeatureLevel: uint32(v)})})
 }
 
 // publish shows the client how things are.
@@ -130,7 +125,6 @@ func fabrics(t testing.TB, n int, remote bool) (out []fabric.Fabric) {
 // disk that has the node's number.
 func journals(t testing.TB, remote bool) *Client {
 	c := newCell()
-	c.setVersion(version.Max)
 	all := fabrics(t, 3, remote)
 	for i, f := range all {
 		id := uint32(i + 1)

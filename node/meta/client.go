@@ -68,7 +68,7 @@ func NewClient(f fabric.Fabric, r *root.Client, sessions *raftgroup.Sessions, ta
 // checkVersion rejects a command that a node with an older binary could not apply.
 func (c *Client) checkVersion(ctx context.Context, ns store.NS, cmd []byte) error {
 	if g := c.gated[ns.Kind()]; g != nil {
-		if need := g.Requires(cmd); need > version.Baseline {
+		if need := g.Requires(cmd); need > version.Min {
 			return c.root.Require(ctx, "command", need)
 		}
 	}

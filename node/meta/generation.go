@@ -13,7 +13,7 @@ import (
 const colEra = 0x4d
 
 // GenerationCommand returns the command that begins a generation in a metadata group. Applying it
-// again changes nothing. All replicas must know cluster version 4.
+// again changes nothing.
 func GenerationCommand(e store.Era) ([]byte, error) {
 	return encodeCommand(&pb.MetaCommand{Cmd: &pb.MetaCommand_BeginGeneration{BeginGeneration: uint32(e)}})
 }

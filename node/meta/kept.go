@@ -11,7 +11,7 @@ import (
 )
 
 // Kept tells, linearizably, whether something outside the rows of key may name a blob; see
-// [store.Keeper]. It needs cluster version 4.
+// [store.Keeper].
 func (c *Client) Kept(ctx context.Context, ns store.NS, key []byte, blob store.BlobID) (bool, error) {
 	raw, err := c.routed(ctx, ns, key, func(ctx context.Context, r *pb.RangeRow, to placement.NodeID) ([]byte, error) {
 		return rpc.MetaKept.Call(ctx, c.fabric, to, &pb.MetaAskRequest{

@@ -94,7 +94,7 @@ func (s *RangeReconciler) look(ctx context.Context, g *replica, all bool) (work 
 		era := store.Era(view.Cluster().Era)
 		for ns, has := range g.mirror.all {
 			// A namespace whose name a recovery has lost was not emptied first.
-			mayHaveRows := has.version > 1 || ns.ID() < era.First() && view.Version() >= version.V4
+			mayHaveRows := has.version > 1 || ns.ID() < era.First() && view.Version() >= version.Min
 			if mayHaveRows && has.version != deleted && len(view.Ranges(ns)) == 0 {
 				behind = append(behind, ns)
 			}

@@ -1,7 +1,6 @@
 package meta
 
 import (
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	pb "github.com/cairn-storage/cairn/proto"
@@ -9,7 +8,7 @@ import (
 
 // addWitness adds the term of this node's replica to a query, so that the leader need not ask for it.
 func (c *Client) addWitness(req *pb.MetaAskRequest) {
-	if c.Host == nil || c.root.View().Version() < version.V4 {
+	if c.Host == nil {
 		return
 	}
 	if w := c.Host.Witness(raftgroup.GroupID(req.Group)); w.Term != 0 {

@@ -63,7 +63,7 @@ func (t Token) mac(key ClusterKey) []byte {
 }
 
 // Unique returns a token that differs from all others, so that it can be revoked or used up by
-// itself. Only nodes that know cluster version 3 accept it.
+// itself.
 func (t Token) Unique(key ClusterKey, now time.Time, once bool) Token {
 	t.Nonce, t.Issued, t.Once = rand.Text()[:12], now.UnixMilli(), once
 	t.MAC = t.mac(key)

@@ -8,7 +8,6 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/cairn-storage/cairn/internal/killpoint"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/fabric"
 )
 
@@ -36,9 +35,6 @@ type Options struct {
 	// Cluster, if set, stamps entries in place of Clock, which must show the same time.
 	// Only then is a group time that is ahead rewound.
 	Cluster ClusterClock
-
-	// ClusterVersion returns the active cluster version without blocking. Default: the baseline.
-	ClusterVersion func() version.Cluster
 
 	// FS is the file system under all of it. Default: the operating system's.
 	FS vfs.FS
@@ -80,9 +76,6 @@ func (o *Options) setDefaults() {
 	}
 	if o.Clock == nil {
 		o.Clock = time.Now
-	}
-	if o.ClusterVersion == nil {
-		o.ClusterVersion = func() version.Cluster { return version.Baseline }
 	}
 	if o.FS == nil {
 		o.FS = vfs.Default

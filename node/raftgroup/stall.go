@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-
-	"github.com/cairn-storage/cairn/internal/version"
 )
 
 // A replica is stalled while its host waits for a descriptor, memory or quota. Raft does not
@@ -65,7 +63,7 @@ func (g *Group) Stalled() bool { return g.h.guard.waiting.elapsed() > g.h.opts.W
 
 // announcesStall reports whether this host's replies tell leaders that it is stalled.
 func (h *Host) announcesStall() bool {
-	return h.guard.waiting.elapsed() > h.opts.HeartbeatTimeout && h.opts.ClusterVersion() >= version.V4
+	return h.guard.waiting.elapsed() > h.opts.HeartbeatTimeout
 }
 
 // reportsStall reports whether a follower was stalled when this leader last heard from it.

@@ -13,7 +13,6 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
@@ -26,7 +25,6 @@ type stallCluster struct {
 	session *Session
 	short   map[*testNode]*gate // the node has no descriptor for a table
 
-	unfinalized gate // the cluster version is 3
 }
 
 func newStallCluster(t *testing.T, voters int) *stallCluster {
@@ -35,7 +33,6 @@ func newStallCluster(t *testing.T, voters int) *stallCluster {
 	for _, n := range c.nodes {
 		short := &gate{}
 		c.short[n] = short
-		n.tweak = func(o *Options) { o.ClusterVersion = c.version }
 		n.fs = errorfs.Wrap(n.mem, errorfs.InjectorFunc(func(op errorfs.Op) error {
 			if short.Load() && strings.HasSuffix(op.Path, ".sst") && op.Kind != errorfs.OpFileSync {
 				return syscall.EMFILE
@@ -50,13 +47,6 @@ func newStallCluster(t *testing.T, voters int) *stallCluster {
 		require.NoError(t, n.db.Flush())
 	}
 	return c
-}
-
-func (c *stallCluster) version() version.Cluster {
-	if c.unfinalized.Load() {
-		return version.V3
-	}
-	return version.V4
 }
 
 func (c *stallCluster) follower() *testNode {
@@ -179,30 +169,6 @@ func TestStalledFollowerIsPassedOver(t *testing.T) {
 
 		c.endShortage()
 		eventually(t, "the follower can lead again", func() bool { return second.g.CanLead(stalled.id) })
-	})
-}
-
-func TestStallIsAnnouncedFromClusterVersion4(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newStallCluster(t, 3)
-		defer c.close()
-		c.unfinalized.Store(true)
-		first, stalled := c.leader(), c.follower()
-		c.short[stalled].Store(true)
-		c.add1(c.session, "a")
-		time.Sleep(6 * c.hb)
-		require.True(t, first.g.CanLead(stalled.id), "the replies have no new flag")
-
-		require.NoError(t, first.g.TransferLeadership(t.Context(), stalled.id))
-		synctest.Wait()
-		began := time.Now()
-		next := c.leader()
-		require.NotSame(t, stalled, next)
-		require.Less(t, time.Since(began), 3*time.Second, "the stalled replica passes the leadership on")
-
-		c.unfinalized.Store(false)
-		eventually(t, "the stall is announced", func() bool { return !next.g.CanLead(stalled.id) })
-		c.endShortage()
 	})
 }
 

@@ -142,7 +142,7 @@ const (
 	flagMuted     = 4
 	flagFull      = 8
 	flagLeaving   = 16
-	flagStalled   = 32 // from cluster version 4
+	flagStalled   = 32
 )
 
 // condition is what a follower says of itself in such a reply.

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/retry"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/meta"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement/rangeplan"
@@ -36,7 +35,7 @@ type Balancer struct {
 func (b *Balancer) Run(ctx context.Context) {
 	b.resting = map[uint32]int{}
 	for retry.Sleep(ctx, b.Window/meta.Intervals) == nil {
-		if view := b.Root.View(); !b.Leads() || view.Version() < version.V3 || !view.Cluster().Formed {
+		if view := b.Root.View(); !b.Leads() || !view.Cluster().Formed {
 			continue
 		}
 		if err := b.step(ctx); err != nil && ctx.Err() == nil {

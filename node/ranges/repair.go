@@ -18,7 +18,7 @@ import (
 // Repair makes the directory and the groups agree again after a Raft group has lost committed
 // entries. Each range goes to the group that has its newest rows. It changes nothing where they agree.
 func (c Cluster) Repair(ctx context.Context) (failed error) {
-	if err := c.Root.Sync(ctx); err != nil || c.Root.View().Version() < version.V3 {
+	if err := c.Root.Sync(ctx); err != nil || c.Root.View().Version() < version.Min {
 		return err
 	}
 	all, err := c.layouts(ctx, 0)

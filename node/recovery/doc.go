@@ -31,8 +31,7 @@
 // The root group's command also holds garbage collection, and step 4 brings that to every node
 // before a metadata group with a shortened log can call a blob dead.
 //
-// The commands need cluster version 4. In a cluster that is not there yet, all survivors must know
-// it, and the recovery finalizes the upgrade. A recovery that loses no entry writes nothing new.
+// The root group's command also raises a cluster below version 4 to that version.
 //
 // # Crashes
 //

@@ -5,9 +5,7 @@ import (
 	"context"
 	"math"
 	"slices"
-	"strings"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/meta"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/node/rpc"
@@ -42,7 +40,7 @@ func (r *run) planGeneration(groups []Group) (gen generation, err error) {
 	if len(gen.salvaged) == 0 && latest <= r.Root.View().Cluster().Era {
 		return gen, nil
 	}
-	if err := cmp.Or(r.checkVersions(), r.checkMembers()); err != nil {
+	if err := r.checkMembers(); err != nil {
 		return gen, err
 	}
 	if latest >= math.MaxUint8 {
@@ -50,21 +48,6 @@ func (r *run) planGeneration(groups []Group) (gen generation, err error) {
 	}
 	gen.era = store.Era(latest + 1)
 	return gen, nil
-}
-
-// checkVersions rejects survivors that could not apply the commands of a generation.
-func (r *run) checkVersions() error {
-	var behind []uint32
-	for i, report := range r.reports {
-		if version.Cluster(report.MaxVersion) < version.V4 {
-			behind = append(behind, r.survivors[i])
-		}
-	}
-	if len(behind) == 0 {
-		return nil
-	}
-	return reject("restart those nodes with cairn "+version.Release+" or later, which needs no quorum, and repeat the command",
-		"log entries may be lost, and a safe recovery from that needs cluster version %d, which is unknown to %s", version.V4, strings.Join(r.names(behind), ", "))
 }
 
 // checkMembers rejects a coordinator that would leave out nodes or groups of which a survivor knows.

@@ -6,7 +6,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
@@ -21,7 +20,7 @@ func TestIntactGroupsAreRenumberedWithAShortenedOne(t *testing.T) {
 		Fabric: f, Logger: slog.New(slog.DiscardHandler), Seeds: []placement.NodeID{1}, Beat: func() *pb.HeartbeatRequest { return nil },
 	})
 	defer client.Close()
-	r := &run{Cluster: Cluster{Root: client}, survivors: []uint32{1}, reports: []*pb.SurvivorReport{{MaxVersion: uint32(version.V4)}}}
+	r := &run{Cluster: Cluster{Root: client}, survivors: []uint32{1}, reports: []*pb.SurvivorReport{{}}}
 	intact, shortened := Group{id: 1, Action: Keep}, Group{id: 2, Action: Salvage}
 
 	var err error

@@ -8,7 +8,7 @@ import (
 	"github.com/cairn-storage/cairn/node/root"
 )
 
-// CheckJournals is a [root.JournalCheck]. It needs cluster version 4.
+// CheckJournals is a [root.JournalCheck].
 func (c Cluster) CheckJournals(ctx context.Context) error {
 	f := health.Collect(ctx, c.Fabric, c.Root)
 	if f.Names["volumes"] == 0 {

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/cairn-storage/cairn/internal/parallel"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/internal/wire"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/health"
@@ -77,14 +76,7 @@ func (r *run) addJournalLosses(ctx context.Context, p *Plan, f *health.Facts) {
 		if g.isRoot() {
 			continue
 		}
-		node, current := r.journalSource(g)
-		if !current {
-			if f.Names["volumes"] > 0 {
-				p.Losses = append(p.Losses, fmt.Sprintf("the volume journals of group %s cannot be checked until %s runs cairn %s or later", g.Name, g.From, version.Release))
-			}
-			continue
-		}
-		risks, err := r.askJournals(ctx, node, journalQuery{group: g.id, disks: disks})
+		risks, err := r.askJournals(ctx, r.journalSource(g), journalQuery{group: g.id, disks: disks})
 		if err != nil {
 			p.Losses = append(p.Losses, fmt.Sprintf("the volume journals of group %s cannot be checked: %v", g.Name, err))
 			continue
@@ -101,20 +93,20 @@ func (r *run) addJournalLosses(ctx context.Context, p *Plan, f *health.Facts) {
 	p.VolumesImpaired = slices.DeleteFunc(all.impaired, func(v string) bool { return slices.Contains(all.lost, v) })
 }
 
-// journalSource returns a survivor that has the most advanced log of a group and serves rpc.RecoveryJournals.
-func (r *run) journalSource(g Group) (node uint32, ok bool) {
+// journalSource returns a survivor that has the most advanced log of a group.
+func (r *run) journalSource(g Group) (node uint32) {
 	complete := func(x *pb.SurvivingReplica) bool {
 		return x.Group == g.id && x.LastIndex == g.force.LastIndex && x.LastTerm == g.force.LastTerm
 	}
 	for i, report := range r.reports {
-		if report.MaxVersion == 0 || !slices.ContainsFunc(report.Replicas, complete) {
+		if !slices.ContainsFunc(report.Replicas, complete) {
 			continue
 		}
 		if node == 0 || r.survivors[i] == g.leader { // a leader has applied most
 			node = r.survivors[i]
 		}
 	}
-	return node, node != 0
+	return node
 }
 
 func (c Cluster) askJournals(ctx context.Context, node uint32, q journalQuery) (risks journalRisks, err error) {

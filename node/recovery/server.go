@@ -24,8 +24,6 @@ type Survivor struct {
 	Fabric    fabric.Fabric
 	Root      *root.Client
 	SavedKeys *root.SavedKeys
-	// MaxVersion is the newest cluster version that the node knows.
-	MaxVersion version.Cluster
 	// Groups returns the node's replicas.
 	Groups func() []*raftgroup.Group
 	// GiveUp durably ends all calls to and from the nodes, and records a generation unless it is 0.
@@ -80,26 +78,11 @@ func (s Survivor) inspect(ctx context.Context, _ fabric.Peer, lost *pb.LostNodes
 				r.Voters = append(r.Voters, &pb.SurvivingVoter{Node: uint32(m.Node), Incarnation: m.Incarnation[:]})
 			}
 		}
-		if version.Cluster(lost.MaxVersion) < version.V4 && mayLoseEntries(r, lost.Nodes) {
-			return nil, reject("run the command against a node of cairn "+version.Release+" or later",
-				"log entries may be lost, and the node that runs the recovery is too old to recover from that safely")
-		}
 		if standing.LastIndex > 0 {
 			report.Replicas = append(report.Replicas, r)
 		}
 	}
 	return report, nil
-}
-
-// mayLoseEntries reports whether a replica's own list of voters leaves too few of them.
-func mayLoseEntries(r *pb.SurvivingReplica, lost []uint32) bool {
-	surviving := 0
-	for _, v := range r.Voters {
-		if !slices.Contains(lost, v.Node) {
-			surviving++
-		}
-	}
-	return len(r.Voters) > 0 && !keepsAllEntries(surviving, len(r.Voters), r.Changing)
 }
 
 // describeMap returns a report of how far the node and its view have come.
@@ -109,7 +92,7 @@ func (s Survivor) describeMap() (*pb.SurvivorReport, error) {
 		return nil, err
 	}
 	view := s.Root.View()
-	report := &pb.SurvivorReport{MaxVersion: uint32(s.MaxVersion), Era: max(uint32(era), view.Cluster().Era)}
+	report := &pb.SurvivorReport{MaxVersion: uint32(version.V4), Era: max(uint32(era), view.Cluster().Era)}
 	report.Epoch, _ = view.Epoch()
 	for _, n := range view.Nodes() {
 		report.Nodes = append(report.Nodes, n.Id)

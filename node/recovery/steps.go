@@ -109,13 +109,11 @@ func (r *run) restoreGroup(ctx context.Context, g Group) (err error) {
 // have begun a generation and stopped.
 func (r *run) reloadMaps(ctx context.Context, leader uint32) error {
 	var calls errgroup.Group
-	for i, node := range r.survivors {
-		if r.reports[i].MaxVersion != 0 { // release 0.2.0 takes part in no generation
-			calls.Go(func() error {
-				_, err := call(ctx, r.Fabric, node, rpc.RecoveryReload, &pb.RootReplica{Node: leader})
-				return err
-			})
-		}
+	for _, node := range r.survivors {
+		calls.Go(func() error {
+			_, err := call(ctx, r.Fabric, node, rpc.RecoveryReload, &pb.RootReplica{Node: leader})
+			return err
+		})
 	}
 	return calls.Wait()
 }

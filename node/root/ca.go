@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -17,9 +16,6 @@ import (
 
 // RotateCA makes the first step.
 func (c *Client) RotateCA(ctx context.Context, r *pb.RotateCA) error {
-	if err := c.Require(ctx, "rotate the CA", version.V3); err != nil {
-		return err
-	}
 	return c.Propose(ctx, &pb.RootCommand{Cmd: &pb.RootCommand_RotateCa{RotateCa: r}}, nil)
 }
 

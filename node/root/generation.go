@@ -33,7 +33,7 @@ func nextGroup(cluster *pb.ClusterRow, last uint32) uint32 {
 }
 
 // GenerationCommand returns the command that begins a generation in the root group. newer may be nil.
-// Applying it again changes nothing. All replicas must know cluster version 4.
+// Applying it again changes nothing.
 func GenerationCommand(e store.Era, newer *pb.MapChanges) []byte {
 	begin := &pb.BeginGeneration{Era: uint32(e), Release: version.Release, Newer: newer}
 	return EncodeRow(&pb.RootCommand{Cmd: &pb.RootCommand_BeginGeneration{BeginGeneration: begin}})

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -30,9 +29,6 @@ func electFirst(g *pb.GroupRow, node uint32) {
 // must be up.
 func (c *Client) AddGroup(ctx context.Context) (*pb.GroupRow, error) {
 	const op = "add metadata group"
-	if err := c.Require(ctx, op, version.V3); err != nil {
-		return nil, err
-	}
 	groups := c.view.Groups()
 	e := &Electorate{Nodes: c.view.Nodes(), Plan: c.view.Plan(), Up: func(uint32) bool { return true }, Gone: func(uint32) bool { return false }}
 	e.Count(groups...)

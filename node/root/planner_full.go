@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/placement"
@@ -136,13 +135,12 @@ func (p *Planner) divert(ctx context.Context, topo *placement.Topology, rows []p
 	if err != nil {
 		return err
 	}
-	mayRedirect := view.Version() >= version.V4
 	for i, m := range moves {
 		pg := &rows[slices.IndexFunc(rows, func(pg placement.PG) bool { return pg.ID == m.PG })]
 		source := usableSource(topo, pg, m.Slot, avoid)
 		var next placement.PG
 		switch {
-		case targets[i] != 0 && mayRedirect && len(pg.Interim) < placement.MaxInterim:
+		case targets[i] != 0 && len(pg.Interim) < placement.MaxInterim:
 			next, err = pg.Redirected(m.Slot, targets[i])
 		case source != 0:
 			next, err = pg.Reversed(m.Slot, source)

@@ -76,7 +76,7 @@ func TestAMoveThatWasCalledOffWaitsForRoom(t *testing.T) {
 	require.Equal(t, 1, c.view.PG(id).Moving())
 }
 
-func TestAMoveIsRedirectedFromVersion4(t *testing.T) {
+func TestAMoveIsRedirectedIfItsSourceIsFullToo(t *testing.T) {
 	c := startPlanned(t, 3)
 	id := c.crowdedZone()
 	c.pass(1)
@@ -84,10 +84,6 @@ func TestAMoveIsRedirectedFromVersion4(t *testing.T) {
 	slot := slices.IndexFunc(before.Prev, func(d placement.DiskID) bool { return d != 0 })
 	source, target := before.Prev[slot], before.Holders[slot]
 	c.stores(980, source, target)
-	c.pass(2)
-	require.Equal(t, before, c.view.PG(id), "older nodes could not read the row, and the source is full too")
-
-	c.finalize()
 	c.pass(2)
 	require.Equal(t, []placement.DiskID{5 + 6 - target, source, target}, c.view.PG(id).DisksOf(slot))
 }

@@ -5,7 +5,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	pb "github.com/cairn-storage/cairn/proto"
 )
 
@@ -34,8 +33,7 @@ type journalGuard struct {
 // mayRetire reports whether a disk that is gone and has no slots is needed for no journal, or an
 // operator has given it up.
 func (p *Planner) mayRetire(d *pb.DiskRow) bool {
-	// Older nodes cannot answer the check.
-	if d.Reason == replacedReason || p.journals.check == nil || p.client.view.Version() < version.V4 {
+	if d.Reason == replacedReason || p.journals.check == nil {
 		return true
 	}
 	g := &p.journals

@@ -5,7 +5,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -28,27 +27,21 @@ func replaceable(d *pb.DiskRow) bool {
 }
 
 // recordsReplacement reports whether a command turns a disk that is marked out into one
-// that an operator has replaced. Nodes of 0.2.0 ignore such a command.
+// that an operator has replaced.
 func (ch *change) recordsReplacement(d *pb.DiskRow, s *pb.SetDisk) (bool, error) {
 	if s.Reason != replacedReason || !replaceable(d) {
 		return false, nil
 	}
-	return ch.atVersion(version.V4)
+	return ch.sinceVersion4()
 }
 
 // retiresReturnedDisk reports whether a command would retire a disk that was marked in after the
-// planner had decided. Nodes of 0.2.0 apply such a command.
+// planner had decided.
 func (ch *change) retiresReturnedDisk(d *pb.DiskRow, s *pb.SetDisk) (bool, error) {
 	if placement.AdminState(s.Admin) != placement.DiskRetired || !placement.AdminState(d.Admin).Counted() {
 		return false, nil
 	}
-	return ch.atVersion(version.V4)
-}
-
-func (ch *change) atVersion(v version.Cluster) (bool, error) {
-	var cluster pb.ClusterRow
-	_, err := ch.get(keyCluster, &cluster)
-	return cluster.FeatureLevel >= uint32(v), err
+	return ch.sinceVersion4()
 }
 
 // stillReplaced reports whether a replaced disk is open at none of its node's paths. A heartbeat

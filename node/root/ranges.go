@@ -7,7 +7,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/node/rpc"
@@ -116,9 +115,6 @@ func (c *Client) AbortMove(ctx context.Context, r *pb.RangeRow) error {
 }
 
 func (c *Client) changeRange(ctx context.Context, r *pb.RangeRow, change *pb.ChangeRange) (*pb.RangeRow, error) {
-	if err := c.Require(ctx, "change range", version.V3); err != nil {
-		return nil, err
-	}
 	change.Ns = r.Ns
 	change.Start = r.Start
 	change.Gen = r.Gen

@@ -5,14 +5,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
 
 func TestARangeThatLeavesAGroupIsNotThereAlready(t *testing.T) {
 	s := start(t)
-	require.NoError(t, s.Finalize(t.Context(), version.V3))
 	for id := range uint32(2) {
 		s.must(&pb.RootCommand{Cmd: &pb.RootCommand_AddGroup{AddGroup: &pb.GroupRow{Id: id + 1}}}, nil)
 	}

@@ -10,7 +10,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/cairn-storage/cairn/internal/retry"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
@@ -25,7 +24,7 @@ const (
 
 // WaitReplicated returns once a recovery would keep the keys that were committed before the call,
 // whichever node survives. Every voter of the root group, not only a majority, has then applied them,
-// and from cluster version 4 every former voter has [SavedKeys]. Only a node itself knows whether it
+// and every former voter has [SavedKeys]. Only a node itself knows whether it
 // is one. If a node is down or behind, the error is [store.KindUnavailable].
 func (c *Client) WaitReplicated(ctx context.Context) error {
 	return c.waitReplicated(ctx, func(error) bool { return false })
@@ -54,10 +53,9 @@ func (c *Client) waitReplicated(ctx context.Context, excused func(error) bool) e
 		node := placement.NodeID(row.Id)
 		calls.Go(func() error {
 			var err error
-			switch {
-			case slices.Contains(voters, node):
+			if slices.Contains(voters, node) {
 				err = c.waitApplied(ctx, node, epoch)
-			case c.view.Version() >= version.V4:
+			} else {
 				_, err = rpc.RootSaveKeys.Call(ctx, c.fabric, node, nil)
 			}
 			if err == nil || excused(err) {

@@ -16,7 +16,6 @@ import (
 func TestWaitReplicatedNeedsEveryVoter(t *testing.T) {
 	s, ctx := start(t), t.Context()
 	s.must(register("a1", "a", 1), nil)
-	s.must(register("b1", "b", 2), nil)
 	voters := func(members ...*pb.GroupMember) {
 		s.view.mu.Lock()
 		defer s.view.mu.Unlock()
@@ -25,6 +24,7 @@ func TestWaitReplicatedNeedsEveryVoter(t *testing.T) {
 	voters(&pb.GroupMember{Node: 1})
 	require.NoError(t, s.WaitReplicated(ctx))
 
+	s.must(register("b1", "b", 2), nil)
 	voters(&pb.GroupMember{Node: 1}, &pb.GroupMember{Node: 2})
 	err := s.WaitReplicated(ctx)
 	require.True(t, store.Is(err, store.KindUnavailable))

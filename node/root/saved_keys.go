@@ -14,10 +14,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cairn-storage/cairn/internal/durable"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/rpc"
-	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -93,15 +91,6 @@ func (k *SavedKeys) AddTo(ctx context.Context, newer *pb.MapChanges) (*pb.MapCha
 }
 
 var errTooManyKeys = errors.New("more keys have changed since this node was a voter than a recovery can apply")
-
-// MayMissKeys reports whether a recovery could start from a former voter that [Client.WaitReplicated]
-// cannot reach: before cluster version 4, any node that is no voter may be one.
-func (v *View) MayMissKeys() bool {
-	voters := v.GroupNodes(uint32(Group))
-	return v.Version() < version.V4 && slices.ContainsFunc(v.Nodes(), func(n *pb.NodeRow) bool {
-		return !slices.Contains(voters, placement.NodeID(n.Id))
-	})
-}
 
 func withSavedKeys(replica *View, newer, saved *pb.MapChanges) (*pb.MapChanges, error) {
 	kept, epoch := replica.rows()

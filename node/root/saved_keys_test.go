@@ -66,15 +66,3 @@ func TestDamagedSavedKeysStopARecovery(t *testing.T) {
 	_, err := k.AddTo(t.Context(), &pb.MapChanges{})
 	require.ErrorContains(t, err, k.path)
 }
-
-func TestFormerVotersMayMissKeysUntilFinalization(t *testing.T) {
-	v := NewView()
-	v.cluster = &pb.ClusterRow{FeatureLevel: 3}
-	v.groups[uint32(Group)] = &pb.GroupRow{Members: []*pb.GroupMember{{Node: 1}}}
-	v.nodes[1] = &pb.NodeRow{Id: 1}
-	require.False(t, v.MayMissKeys())
-	v.nodes[2] = &pb.NodeRow{Id: 2}
-	require.True(t, v.MayMissKeys())
-	v.cluster.FeatureLevel = 4
-	require.False(t, v.MayMissKeys())
-}

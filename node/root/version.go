@@ -35,8 +35,7 @@ func (c *Client) Finalize(ctx context.Context, to version.Cluster) error {
 // CheckVersion rejects a node whose binary does not know the cluster's version.
 func CheckVersion(cluster *pb.ClusterRow, node *pb.NodeRow) error {
 	known := version.Range{Min: version.Cluster(node.MinVersion), Max: version.Cluster(max(node.MaxVersion, 1))}
-	release := cmp.Or(cluster.Release, version.BaselineRelease)
-	return known.Check(node.Build, version.Active(cluster.FeatureLevel), release)
+	return known.Check(node.Build, version.Active(cluster.FeatureLevel), cmp.Or(cluster.Release, version.Previous))
 }
 
 // finalize goes by what each node registered at its last start, so it counts nodes that are down.
@@ -45,6 +44,10 @@ func (ch *change) finalize(f *pb.Finalize) error {
 	var c pb.ClusterRow
 	if ok, err := ch.get(keyCluster, &c); err != nil || !ok || uint32(version.Active(c.FeatureLevel)) >= f.Version {
 		return err
+	}
+	if f.OldCluster {
+		ch.raiseOldCluster(&c, f)
+		return nil
 	}
 	behind, err := ch.nodesWhere(func(n *pb.NodeRow) bool { return n.MaxVersion < f.Version })
 	if err != nil {

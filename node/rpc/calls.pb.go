@@ -39,7 +39,7 @@ var (
 		Number: 0x0208, name: "Root.ReadRanges", plainStream: false,
 		request: protoCodec[*pb.RangeDirectory](), reply: protoCodec[*pb.RangeDirectory](),
 	}
-	// RootSaveKeys has a former voter save the current keys for a recovery. It needs cluster version 4.
+	// RootSaveKeys has a former voter save the current keys for a recovery.
 	RootSaveKeys = &Method[*pb.Empty, *pb.Empty]{
 		Number: 0x0209, name: "Root.SaveKeys", plainStream: false,
 		request: emptyCodec, reply: emptyCodec,
@@ -92,7 +92,7 @@ var (
 		Number: 0x0404, name: "Data.Delete", plainStream: false,
 		request: protoCodec[*pb.DeleteBlobsRequest](), reply: emptyCodec,
 	}
-	// DataDropTombstone lets a disk accept shards of a deleted blob again. It needs cluster version 4.
+	// DataDropTombstone lets a disk accept shards of a deleted blob again.
 	DataDropTombstone = &Method[*pb.DeleteBlobsRequest, *pb.Empty]{
 		Number: 0x0408, name: "Data.DropTombstone", plainStream: false,
 		request: protoCodec[*pb.DeleteBlobsRequest](), reply: emptyCodec,
@@ -114,8 +114,7 @@ var (
 	}
 )
 
-// Dispatch assigns background jobs. It stores nothing, and is called only at nodes whose binary
-// knows cluster version 4, so it works before an upgrade is finalized.
+// Dispatch assigns background jobs. It stores nothing.
 var (
 	// DispatchPoll takes or renews the leases of a metadata group's jobs at its leader. If the caller has a
 	// lease or follows the group, it waits some seconds for changes of the group's rows.
@@ -163,8 +162,7 @@ var (
 	}
 )
 
-// Recovery is a survivor's part in restoring a lost quorum. Release 0.2.0 serves only Inspect,
-// Fence and Force.
+// Recovery is a survivor's part in restoring a lost quorum.
 var (
 	// RecoveryInspect returns the state of the node's replicas, and which of the lost nodes still respond.
 	RecoveryInspect = &Method[*pb.LostNodes, *pb.SurvivorReport]{
@@ -221,14 +219,8 @@ var (
 		Number: 0x0205, name: "Identity.Join", plainStream: false,
 		request: protoCodec[*pb.JoinRequest](), reply: protoCodec[*pb.JoinReply](),
 	}
-	// IdentityRenew signs a new key for the node that the caller's certificate names. Nodes of release 0.2.0
-	// call it.
-	IdentityRenew = &Method[*pb.RenewRequest, *pb.RenewReply]{
-		Number: 0x0207, name: "Identity.Renew", plainStream: false,
-		request: protoCodec[*pb.RenewRequest](), reply: protoCodec[*pb.RenewReply](),
-	}
-	// IdentityRenewLapsed is Renew for a node whose certificate is outside its dates, so that it can make no
-	// other call. It changes nothing. Nodes of release 0.2.0 reject it.
+	// IdentityRenewLapsed signs a new key for a node whose certificate is outside its dates, so that it can
+	// make no other call. It changes nothing.
 	IdentityRenewLapsed = &Method[*pb.RenewRequest, *pb.RenewReply]{
 		Number: 0x022a, name: "Identity.RenewLapsed", plainStream: false,
 		request: protoCodec[*pb.RenewRequest](), reply: protoCodec[*pb.RenewReply](),
@@ -256,7 +248,7 @@ var (
 		request: emptyCodec, reply: protoCodec[*pb.LostNodes](),
 	}
 	// IdentityGeneration proves which restore of the cluster the node runs in. The request is a nonce, and
-	// the reply is u8 generation | HMAC-SHA256. It needs cluster version 4, and no certificate.
+	// the reply is u8 generation | HMAC-SHA256. It needs no certificate.
 	IdentityGeneration = &Method[[]byte, []byte]{
 		Number: 0x0239, name: "Identity.Generation", plainStream: false,
 		request: bytesCodec, reply: bytesCodec,
@@ -275,8 +267,7 @@ var (
 		Number: 0x0622, name: "Disks.Add", plainStream: false,
 		request: protoCodec[*pb.AddDiskRequest](), reply: protoCodec[*pb.ReplaceDiskReply](),
 	}
-	// DisksReopen puts a failed disk, or one of a removed node, back into service. Release 0.2.0 does not
-	// serve it.
+	// DisksReopen puts a failed disk, or one of a removed node, back into service.
 	DisksReopen = &Method[*pb.ReplaceDiskRequest, *pb.ReplaceDiskReply]{
 		Number: 0x0623, name: "Disks.Reopen", plainStream: false,
 		request: protoCodec[*pb.ReplaceDiskRequest](), reply: protoCodec[*pb.ReplaceDiskReply](),
@@ -357,8 +348,7 @@ var (
 		Number: 0x0309, name: "Meta.BlobStatuses", plainStream: false,
 		request: protoCodec[*pb.MetaAskRequest](), reply: bytesCodec,
 	}
-	// MetaKept returns one byte: 1 if something outside the key's rows may name the blob. It needs
-	// cluster version 4.
+	// MetaKept returns one byte: 1 if something outside the key's rows may name the blob.
 	MetaKept = &Method[*pb.MetaAskRequest, []byte]{
 		Number: 0x030b, name: "Meta.Kept", plainStream: false,
 		request: protoCodec[*pb.MetaAskRequest](), reply: bytesCodec,
@@ -398,7 +388,7 @@ var (
 		Number: 0x0640, name: "Space.Report", plainStream: false,
 		request: emptyCodec, reply: bytesCodec,
 	}
-	// SpaceReportReserve is Report with the figures of the reserve. It needs cluster version 4.
+	// SpaceReportReserve is Report with the figures of the reserve.
 	SpaceReportReserve = &Method[*pb.Empty, []byte]{
 		Number: 0x0642, name: "Space.ReportReserve", plainStream: false,
 		request: emptyCodec, reply: bytesCodec,

@@ -22,8 +22,6 @@ type Cluster struct {
 	Reports  map[placement.NodeID]*Report
 	// Beat returns the last heartbeat of a disk, or nil. It stands in for a missing report.
 	Beat func(placement.DiskID) *pb.DiskBeat
-	// WithReserve says that the reports have the figures of the reserve.
-	WithReserve bool
 }
 
 // Figure is the space of a cluster at one moment.
@@ -60,7 +58,7 @@ func Compute(c Cluster) Figure {
 	if all {
 		f.Space = withFullMetadata(f.Space)
 	}
-	if c.WithReserve && (f.Short || len(f.fullGroups) > 0) {
+	if f.Short || len(f.fullGroups) > 0 {
 		f.WithReserve, _ = c.writable(policy, withRooms(disks, func(s disk.Space) disk.Rooms { return s.WithReserve }))
 		f.Reserve, _ = c.writable(policy, withRooms(disks, func(s disk.Space) disk.Rooms { return s.Reserve }))
 	}

@@ -115,8 +115,6 @@ func TestTheReserveIsMeasured(t *testing.T) {
 	for _, r := range c.Reports {
 		r.Disks[0].Space = disk.EstimateSpace(1000*mib, 40*mib)
 	}
-	require.Zero(t, Compute(c).Reserve, "before cluster version 4")
-	c.WithReserve = true
 	requireWritable(t, 0, c)
 	require.InDelta(t, 2*10*mib, Compute(c).WithReserve, 16)
 	require.InDelta(t, 2*(20*mib+min(disk.MaxShard, 10*mib)), Compute(c).Reserve, 16)

@@ -10,7 +10,6 @@ import (
 	"github.com/cairn-storage/cairn/internal/capacity"
 	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/internal/retry"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/node/rpc"
@@ -159,16 +158,11 @@ func (m *Meter) survey() {
 	}
 	nodes := m.nodes()
 	s := &survey{began: time.Now(), put: m.put.Load(), maxAge: max(maxAge, agePerNode*time.Duration(len(nodes)))}
-	withReserve := m.view.Version() >= version.V4
-	method, fields := rpc.SpaceReport, (*Report).wire
-	if withReserve {
-		method, fields = rpc.SpaceReportReserve, (*Report).wireWithReserve
-	}
-	reports := dropUnmeasured(askAll(m.life, m.fabric, nodes, method, fields))
+	reports := askAll(m.life, m.fabric, nodes, rpc.SpaceReportReserve, (*Report).wireWithReserve)
 	if topo, err := m.view.Topology(); err == nil { // else the figure is not known
 		s.Figure = Compute(Cluster{
 			Topology: topo, Policies: m.view.Policies(), PGs: m.view.PGs(), Groups: m.view.Groups(),
-			Reports: reports, Beat: m.live.Disk, WithReserve: withReserve,
+			Reports: reports, Beat: m.live.Disk,
 		})
 	}
 	m.last.Store(s)

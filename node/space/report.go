@@ -2,7 +2,6 @@ package space
 
 import (
 	"context"
-	"slices"
 	"sync"
 	"time"
 
@@ -94,16 +93,7 @@ func reply(fields func(*wire.Coder)) []byte {
 
 // Ask returns the reports of those nodes that answer.
 func Ask(ctx context.Context, f fabric.Fabric, nodes []placement.NodeID) map[placement.NodeID]*Report {
-	return dropUnmeasured(askAll(ctx, f, nodes, rpc.SpaceReport, (*Report).wire))
-}
-
-// dropUnmeasured removes the disks that release 0.2.0 reports as all zeros because they are closed.
-// A disk that is really full is also short of space.
-func dropUnmeasured(reports map[placement.NodeID]*Report) map[placement.NodeID]*Report {
-	for _, r := range reports {
-		r.Disks = slices.DeleteFunc(r.Disks, func(d Disk) bool { return d.Space == disk.Space{} })
-	}
-	return reports
+	return askAll(ctx, f, nodes, rpc.SpaceReport, (*Report).wire)
 }
 
 func askAll[T any](ctx context.Context, f fabric.Fabric, nodes []placement.NodeID, m *rpc.Method[*pb.Empty, []byte], fields func(*T, *wire.Coder)) map[placement.NodeID]*T {

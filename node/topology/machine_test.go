@@ -4,8 +4,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/cairn-storage/cairn/internal/version"
 )
 
 func TestOneMachineIsReencodedForThree(t *testing.T) {
@@ -17,8 +15,4 @@ func TestOneMachineIsReencodedForThree(t *testing.T) {
 	for _, r := range p.Reencode {
 		require.Contains(t, r.To, "3 copies")
 	}
-
-	f.Cluster.FeatureLevel = uint32(version.V3)
-	_, err = Reencode(t.Context(), f, oneShard(4096))
-	require.ErrorContains(t, err, "needs cluster version 4")
 }

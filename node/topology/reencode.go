@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/fill"
 	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/node/root"
@@ -30,9 +29,6 @@ func Reencode(ctx context.Context, f *health.Facts, disks Lister) (*Plan, error)
 	if !w.Changes() {
 		return Propose(f, Change{})
 	}
-	if err := checkVersion(f, w); err != nil {
-		return nil, err
-	}
 	counts := placement.Counts(topo, slices.Concat(f.Policies, w.Added))
 	built, err := placement.Build(topo, w.Added, counts, root.NextPG(f.Cluster, f.PGs[len(f.PGs)-1].ID))
 	if err != nil {
@@ -51,19 +47,6 @@ func Reencode(ctx context.Context, f *health.Facts, disks Lister) (*Plan, error)
 	p.MinDuration += health.Seconds(goal.Bytes) / health.Seconds(len(f.Nodes)) / fill.Rate
 	p.open(w.Added, built)
 	return p, nil
-}
-
-// checkVersion refuses a narrower code while the cluster may still be rolled back to a release
-// that cannot read its placement groups.
-func checkVersion(f *health.Facts, w *placement.Widening) error {
-	active := version.Active(f.Cluster.FeatureLevel)
-	for _, old := range f.Policies {
-		if next, replaced := w.Successors[old.ID]; replaced && next.NarrowerThan(old) && active < version.V4 {
-			return refuse("upgrade all nodes and run `cairn upgrade finalize` first",
-				"the change from %s to %s needs cluster version %d; the cluster is at %d", old.Code(), next.Code(), version.V4, active)
-		}
-	}
-	return nil
 }
 
 // open makes new policies and their groups part of the plan.

@@ -18,6 +18,7 @@ func withNewGroup(age time.Duration) *health.Facts {
 	replica := &pb.ReplicaReport{Group: 4, Leads: age >= time.Second, Voters: []uint32{2}}
 	if age >= 2*time.Second {
 		replica.Owed = &pb.OwedReport{}
+		replica.Backlog = &pb.BacklogReport{}
 	}
 	return &health.Facts{
 		Nodes:  []*pb.NodeRow{{Id: 1, Name: "a1"}, {Id: 2, Name: "b1"}},

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/fill"
 	"github.com/cairn-storage/cairn/node/health"
@@ -125,10 +124,6 @@ func withUnderWay(f *health.Facts, w *placement.Widening) *placement.Widening {
 // checkNarrowing refuses to choose codes while it is unclear which disks stay. The disks that leave
 // may be dead: a group with data that only they have waits for them, and holds up no other.
 func checkNarrowing(f *health.Facts, row *pb.PlanRow, staying *placement.Topology) error {
-	if active := version.Active(f.Cluster.FeatureLevel); active < version.V4 {
-		return refuse("add nodes or disks first, or upgrade all nodes and run `cairn upgrade finalize`",
-			"the drain needs a narrower erasure code, which needs cluster version %d; the cluster is at %d", version.V4, active)
-	}
 	// A cluster that takes no data needs the new codes at once. Its groups are re-encoded later.
 	if now, err := f.Outlook(health.Loss{}); f.Cluster.CollectionHeld && (err != nil || !now.OutlivedItsCodes()) {
 		return refuse("run `cairn restore accept` first", "the drain needs a narrower erasure code, and old shards cannot be dropped after a restore")

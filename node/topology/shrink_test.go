@@ -110,7 +110,6 @@ func TestADrainThatFitsNeedsNoConsent(t *testing.T) {
 
 func TestShrinkingIsRefused(t *testing.T) {
 	for want, spoil := range map[string]func(*health.Facts){
-		"cairn upgrade finalize":      func(f *health.Facts) { f.Cluster.FeatureLevel = uint32(version.V3) },
 		"after a restore":             func(f *health.Facts) { f.Cluster.CollectionHeld = true },
 		"disk 1 of a1 is not working": func(f *health.Facts) { f.Disks[0].Admin = uint32(placement.DiskOut) },
 		"disk 2 of a2 is not working": func(f *health.Facts) { delete(f.Beats, 2) },

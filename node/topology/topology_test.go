@@ -36,7 +36,7 @@ func grown(t *testing.T) *health.Facts {
 	f.PGs, err = placement.Build(topo, f.Policies, placement.Counts(topo, f.Policies), 1)
 	require.NoError(t, err)
 	join("a3", "b3")
-	f.Reports[3].Replicas = []*pb.ReplicaReport{{Group: 1, Leads: true, Voters: []uint32{1, 2, 3}, Owed: &pb.OwedReport{}}}
+	f.Reports[3].Replicas = []*pb.ReplicaReport{{Group: 1, Leads: true, Voters: []uint32{1, 2, 3}, Owed: &pb.OwedReport{}, Backlog: &pb.BacklogReport{}}}
 	return f
 }
 

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/retry"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
@@ -32,7 +31,7 @@ type looseScan struct {
 func (w *Worker) loosePass(ctx context.Context) (complete bool) {
 	view := w.cfg.Root.View()
 	topo, err := view.Topology()
-	if err != nil || view.Version() < version.V3 || w.onHold() || !coded(view.Policies()) {
+	if err != nil || w.onHold() || !coded(view.Policies()) {
 		return err == nil
 	}
 	if !w.cfg.Blobs.CanRepack(false) {

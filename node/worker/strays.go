@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/arena"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
@@ -115,9 +114,6 @@ func (w *Worker) readyHolder(ctx context.Context, topo *placement.Topology, d *d
 	}
 	released, err := w.released(ctx, d, id, state)
 	if err != nil || released {
-		return false, err
-	}
-	if err := w.cfg.Root.Require(ctx, "return a shard to a disk that has deleted it", version.V4); err != nil {
 		return false, err
 	}
 	node, _ := topo.NodeOf(holder)

@@ -10,11 +10,8 @@ import (
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/account/kms/rootkey"
 	"github.com/cairn-storage/cairn/client"
-	"github.com/cairn-storage/cairn/node/health"
-	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/objectapi/sse"
-	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -47,7 +44,7 @@ func (h bucketKeyHandler) rewrapBucketKeys(r *http.Request) (any, error) {
 	replaces := mayReplaceRootKey(h.rootKeys)
 	if replaces {
 		// Checking first keeps the lists of keys from showing a rewrap that is known to be unsafe.
-		if err := h.keysSurviveRecovery(ctx); err != nil {
+		if err := h.bucketKeys.WaitReplicated(ctx); err != nil {
 			return nil, fmt.Errorf(keep, err)
 		}
 	}
@@ -55,7 +52,7 @@ func (h bucketKeyHandler) rewrapBucketKeys(r *http.Request) (any, error) {
 	if err := errors.Join(err, h.keys.Rewrap(ctx)); err != nil {
 		return all, err
 	}
-	err = h.keysSurviveRecovery(ctx)
+	err = h.bucketKeys.WaitReplicated(ctx)
 	if err == nil {
 		return all, nil
 	}
@@ -80,51 +77,11 @@ func (h bucketKeyHandler) eraseBucketKey(ctx context.Context, b *bucket.Bucket) 
 	if err != nil {
 		return key, err
 	}
-	if err := h.keysSurviveRecovery(ctx); err != nil {
+	if err := h.bucketKeys.WaitReplicated(ctx); err != nil {
 		key.Warning = fmt.Sprintf("a recovery could bring the erased key back until `cairn bucket key rewrap` succeeds without a warning; "+
 			"do not erase again, which would destroy newer objects: %v", err)
 	}
 	return key, nil
-}
-
-// keysSurviveRecovery returns nil once a recovery from any node would keep the keys as they are now.
-func (h bucketKeyHandler) keysSurviveRecovery(ctx context.Context) error {
-	if err := h.bucketKeys.WaitReplicated(ctx); err != nil {
-		return err
-	}
-	n, err := h.nodes.first()
-	if err != nil || !n.Root().View().MayMissKeys() {
-		return err
-	}
-	return checkNoFormerVoter(health.Collect(ctx, n.Fabric(), n.Root()))
-}
-
-// checkNoFormerVoter fails unless each node that is no voter of the root group reports that it has no
-// replica of it. Before cluster version 4, new keys do not reach such a replica.
-func checkNoFormerVoter(f *health.Facts) error {
-	var voters []uint32
-	for _, g := range f.Groups {
-		if g.Id == uint32(root.Group) {
-			voters = root.MemberIDs(g)
-		}
-	}
-	ofRoot := func(r *pb.ReplicaReport) bool { return r.Group == uint32(root.Group) }
-	for _, n := range f.Nodes {
-		switch report := f.ReportOf(n.Id); {
-		case slices.Contains(voters, n.Id):
-		case report == nil || report.Blocked:
-			return &store.Error{
-				Op: "replicate keys", Kind: store.KindUnavailable,
-				Err: fmt.Errorf("node %s does not respond", n.Name), Hint: "bring that node back, or remove it",
-			}
-		case slices.ContainsFunc(report.Replicas, ofRoot):
-			return &store.Error{
-				Op: "replicate keys", Kind: store.KindConflict,
-				Err: fmt.Errorf("node %s is a former voter and has older keys", n.Name), Hint: "run `cairn upgrade finalize` first",
-			}
-		}
-	}
-	return nil
 }
 
 // eachBucketKey returns the keys of all buckets as f leaves them. It goes on behind what fails.

@@ -6,14 +6,12 @@ import (
 	"encoding/hex"
 	"fmt"
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/internal/clustertime"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/node/pki"
@@ -58,10 +56,7 @@ func (h credentialHandler) metricsToken(r *http.Request) (any, error) {
 	}
 	n, err := h.nodes.firstSynced(r.Context())
 	if err == nil && body.Rotate {
-		err = n.Root().Require(r.Context(), "rotate the metrics token", version.V3)
-		if err == nil {
-			err = n.Root().PutName(r.Context(), store.NameMetricsToken, metricsTokenName, nil)
-		}
+		err = n.Root().PutName(r.Context(), store.NameMetricsToken, metricsTokenName, nil)
 	}
 	if err != nil {
 		return nil, err
@@ -139,20 +134,6 @@ func (h credentialHandler) rotateCA(r *http.Request) (any, error) {
 	n, err := h.nodes.first()
 	if err != nil {
 		return nil, err
-	}
-	if r.URL.Query().Get("force") != "true" {
-		mounts, err := h.files.mountVersions(r.Context(), "")
-		if err != nil {
-			return nil, err
-		}
-		for _, m := range mounts {
-			if !strings.Contains(m.Build, ".") { // the first release had no semantic version
-				return nil, &store.Error{
-					Op: op, Kind: store.KindConflict, Err: fmt.Errorf("the mount of %s on %q is too old to follow a rotation", m.Filesystem, m.Host),
-					Hint: "upgrade the mounts in `cairn upgrade status` with `cairn mount --reconnect`, or cut them off with --force",
-				}
-			}
-		}
 	}
 	if err := n.RotateCA(r.Context()); err != nil {
 		return nil, err

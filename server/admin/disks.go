@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/client"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/health"
@@ -43,9 +42,6 @@ func (h diskHandler) replaceDisk(r *http.Request, body client.ReplaceDiskRequest
 	if number, err := strconv.ParseUint(body.Path, 10, 32); err == nil {
 		facts := health.Collect(ctx, n.Fabric(), n.Root())
 		if slices.Contains(facts.UnplacedDisks(row.Id), uint32(number)) {
-			if n.Root().View().Version() < version.V4 {
-				return nil, &store.Error{Op: "give up disk", Kind: store.KindConflict, Resource: body.Path, Hint: "finalize the upgrade first"}
-			}
 			done.Replaces = uint32(number)
 			done.GroupsUnreadable, err = h.approveReplacement(ctx, n, facts, []uint32{done.Replaces}, body)
 			if err != nil {

@@ -40,7 +40,7 @@ const (
 	devName = "dev"
 )
 
-var errUnsupported = errors.New("it runs an earlier release, or is still starting")
+var errUnsupported = errors.New("it is still starting")
 
 // Config describes the local process.
 type Config struct {
@@ -148,7 +148,7 @@ func askWith[Q, T any](ctx context.Context, in *Inspector, to member, m *jsonMet
 	return v, err
 }
 
-// notServed reports whether a node lacks a method. Earlier releases say so only in the text.
+// notServed reports whether a node lacks a method.
 func notServed(err error) bool {
 	return store.Is(err, store.KindUnavailable) && strings.Contains(err.Error(), "is not served there")
 }

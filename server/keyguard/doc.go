@@ -14,8 +14,7 @@
 //   - it is the first key of some node, and more nodes have it than lack it.
 //
 // Only evidence counts. A node that does not respond is on neither side, and a key service that
-// cannot be reached proves nothing. A node of release 0.2.0 does not report its keys, and counts for
-// the node that starts. So an upgrade is not held up by one node that has always had another key.
+// cannot be reached proves nothing.
 // If all nodes lack a key they all start, since a key can be lost for good, and `cairn doctor` fails.
 //
 // # Wrapping

@@ -111,7 +111,7 @@ func (g *Guard) gather(ctx context.Context) *evidence {
 
 // memberOf reads a report. A key that has the name of one of this node's, but is another, is renamed.
 func (g *Guard) memberOf(ctx context.Context, p Peer) member {
-	m := member{name: p.Name, wrapping: p.Report.GetWrapping(), old: p.Old && p.Report == nil}
+	m := member{name: p.Name, wrapping: p.Report.GetWrapping()}
 	for _, k := range p.Report.GetKeys() {
 		if !k.Configured {
 			continue

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/cairn-storage/cairn/internal/parallel"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/health"
@@ -19,7 +18,6 @@ import (
 type Peer struct {
 	Name   string
 	Report *pb.RootKeyReport // nil: it gave none
-	Old    bool              // its release may be one that gives none
 }
 
 // PeersOf returns a [Config.Peers] that asks the other nodes in the cluster map of n.
@@ -30,7 +28,7 @@ func PeersOf(n *node.Node) func(context.Context) []Peer {
 		others := slices.DeleteFunc(slices.Clone(n.Root().View().Nodes()), func(row *pb.NodeRow) bool { return placement.NodeID(row.Id) == n.ID() })
 		return parallel.Map(len(others), others, func(row *pb.NodeRow) Peer {
 			id := placement.NodeID(row.Id)
-			p := Peer{Name: row.Name, Old: version.Cluster(row.MaxVersion) < version.V4}
+			p := Peer{Name: row.Name}
 			if state, _ := n.Root().Live().Node(id); state != root.Down {
 				p.Report = ask(ctx, n.Fabric(), id)
 			}

@@ -15,7 +15,6 @@ type member struct {
 	name     string
 	keys     []string // nil: not known
 	wrapping string
-	old      bool // its release does not report keys
 }
 
 // evidence is all that a node decides by.
@@ -41,19 +40,13 @@ func (e *evidence) sides(key string) (have, lack []member) {
 
 // rejection returns why the node must not serve, or nil.
 func (e *evidence) rejection() error {
-	old := 0
-	for _, m := range e.others {
-		if m.old {
-			old++
-		}
-	}
 	for _, m := range e.others {
 		for i, key := range m.keys {
 			if slices.Contains(e.keys, key) {
 				continue
 			}
 			have, lack := e.sides(key)
-			with, without := len(have), 1+len(lack)+old
+			with, without := len(have), 1+len(lack)
 			// A key that wraps nothing yet does not outweigh one that does.
 			inUse := e.stored[key] > 0 || m.wrapping == key && !e.unwrapsMoreThan(m)
 			if inUse && with >= without || i == 0 && with > without {

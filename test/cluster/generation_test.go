@@ -312,23 +312,15 @@ func testOnlyAProvenDeletionMakesBlobsDead(t *testing.T) {
 	require.False(t, dead(store.MakeNS(store.KindObject, 1<<40)), "no entry of this log has issued the number")
 }
 
-func TestRecoveryWithLossFinalizesAnUpgrade(t *testing.T) {
-	inVirtualTime(t, testRecoveryWithLossFinalizesAnUpgrade)
+func TestRecoveryWithLossRaisesAnOldCluster(t *testing.T) {
+	inVirtualTime(t, testRecoveryWithLossRaisesAnOldCluster)
 }
 
-func testRecoveryWithLossFinalizesAnUpgrade(t *testing.T) {
-	l := startLossDrill(t, testcluster.Options{Configure: func(c *config.Config) { c.MaxVersion = version.V3 }})
+func testRecoveryWithLossRaisesAnOldCluster(t *testing.T) {
+	l := startLossDrill(t, testcluster.Options{Configure: func(c *config.Config) { c.MaxVersion = 3 }})
 	l.fallBehind()
 	lost := l.bucket("a1", "lost")
 	l.loseMajority()
-	require.EventuallyWithT(t, func(collect *assert.CollectT) {
-		_, err := l.Node("c1").Recovery().Recover(t.Context(), lossyRequest)
-		require.ErrorContains(collect, err, "needs cluster version 4, which is unknown to c1")
-	}, patience, 50*time.Millisecond)
-	id, err := node.LoadIdentity(l.Config("c1").Dir)
-	require.NoError(t, err)
-	require.Empty(t, id.Removed, "a refused recovery changes nothing")
-
 	l.Stop("c1")
 	l.Config("c1").MaxVersion = 0
 	l.Restart("c1")
