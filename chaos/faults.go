@@ -107,10 +107,6 @@ func (r *run) inject(ctx context.Context, n nemesis.Nemesis, f *nemesis.Fault, r
 	limited, cancel := context.WithTimeout(ctx, 2*f.Hold+r.Patience)
 	defer cancel()
 	err := n.Inject(f, limited)
-	upgrades := n.Needs == nemesis.Previous
-	if err == nil && upgrades {
-		err = r.nfs.Mount(limited, r.cluster)
-	}
 	if err == nil {
 		err = r.heal(ctx)
 	} else if limited.Err() != nil {
@@ -123,9 +119,6 @@ func (r *run) inject(ctx context.Context, n nemesis.Nemesis, f *nemesis.Fault, r
 		row.count(op)
 	}
 	for _, w := range r.workloads {
-		if upgrades && w == &r.nfs.Workload { // it has only just begun
-			continue
-		}
 		row.Stalls[w.Name] = max(row.Stalls[w.Name], history.Stall(ops, w.Name, began, ended).Seconds())
 	}
 	if err == nil && n.Seamless {
@@ -231,9 +224,6 @@ func (r *run) awaitHealed(ctx context.Context) error {
 		return err
 	}
 	for _, w := range r.workloads {
-		if w == &r.nfs.Workload && !r.nfs.Mounted() { // until the upgrade
-			continue
-		}
 		if err := r.awaitWrite(ctx, w.Name, w.Acknowledged); err != nil {
 			return err
 		}

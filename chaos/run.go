@@ -206,10 +206,8 @@ func (r *run) connect(ctx context.Context) error {
 		r.report.Promises = &r.clients.Oracle.Counts
 	}
 	r.nfs = workload.NewNFS(r.log)
-	if !r.cluster.StartedPrevious() { // else after the upgrade
-		if err := r.nfs.Mount(ctx, r.cluster); err != nil {
-			return err
-		}
+	if err := r.nfs.Mount(ctx, r.cluster); err != nil {
+		return err
 	}
 	blocks, err := workload.Blocks(ctx, r.cluster, r.log)
 	r.workloads = append(r.workloads, objects, blocks, &r.nfs.Workload)

@@ -178,9 +178,8 @@ const collectTime = 5 * time.Second
 // collect accepts the recovery and lets two days pass, so that a node with a wrong map would
 // delete the new data. It then reads all of that through every node.
 func (r *lossyRecovery) collect(ctx context.Context) error {
-	// Release 0.2.0 holds no collection after a recovery, and has nothing to accept.
 	if _, err := r.late.Cairn(ctx, "restore", "accept"); err != nil {
-		r.say("%.200s", err)
+		return err
 	}
 	for day := range time.Duration(2) {
 		if err := errors.Join(r.SetClockAhead((day+1)*25*time.Hour), retry.Sleep(ctx, collectTime)); err != nil {

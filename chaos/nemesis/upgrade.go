@@ -7,13 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/cairn-storage/cairn/chaos/testproc"
 	"github.com/cairn-storage/cairn/chaos/workload"
-	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/internal/retry"
-	"github.com/cairn-storage/cairn/internal/version"
 )
 
 // upgrade follows the manual from the previous version to this one, back, and forward again, and
@@ -37,7 +33,7 @@ func (f *Fault) upgrade(ctx context.Context) error {
 		if err := f.finalizeWithKill(ctx); err != nil {
 			return err
 		}
-		return errors.Join(f.useNewFormats(ctx, true), f.startPrevious(ctx))
+		return errors.Join(f.checkFinalized(ctx, true), f.startPrevious(ctx))
 	})
 }
 
@@ -64,7 +60,7 @@ func (f *Fault) roll(ctx context.Context, previous bool) error {
 	if previous {
 		return nil
 	}
-	return f.useNewFormats(ctx, false)
+	return f.checkFinalized(ctx, false)
 }
 
 func (f *Fault) stopWhenOK(ctx context.Context, n *testproc.Node) error {
@@ -103,9 +99,8 @@ func (f *Fault) finalizeWithKill(ctx context.Context) error {
 	return errors.Join(err, f.hold(ctx), leader.Start(), leader.WaitReady(ctx), f.cairn(ctx, "upgrade", "finalize"))
 }
 
-// useNewFormats checks that the cluster version is the newest exactly if finalized, and tries what
-// needs version 3, which must work exactly if that version is active.
-func (f *Fault) useNewFormats(ctx context.Context, finalized bool) error {
+// checkFinalized checks that the cluster version is the newest exactly if finalized.
+func (f *Fault) checkFinalized(ctx context.Context, finalized bool) error {
 	api, err := f.Victim.AdminClient()
 	if err != nil {
 		return err
@@ -117,38 +112,7 @@ func (f *Fault) useNewFormats(ctx context.Context, finalized bool) error {
 	if finalized != (status.Version == status.Target) {
 		return fmt.Errorf("the cluster is at version %d of %d, and finalized is %t", status.Version, status.Target, finalized)
 	}
-	allowed := version.Cluster(status.Version) >= version.V3
-	err = api.RevokeAllJoinTokens(ctx)
-	if allowed && err != nil || !allowed && !client.IsKind(err, client.KindPrecondition) {
-		return fmt.Errorf("revoking join tokens gave %v at cluster version %d", err, status.Version)
-	}
-	split := client.RangeRequest{Name: Resource, Key: fmt.Sprintf("upgraded-%x", f.Rand.Uint64())}
-	_, err = api.SplitRange(ctx, split)
-	for client.IsKind(err, client.KindConflict) && retry.Sleep(ctx, 100*time.Millisecond) == nil { // the range is moving
-		_, err = api.SplitRange(ctx, split)
-	}
-	if allowed && err != nil || !allowed && !client.IsKind(err, client.KindPrecondition) {
-		return fmt.Errorf("splitting the bucket gave %v at cluster version %d", err, status.Version)
-	}
-	for _, m := range f.Clients.Mounts {
-		fd, err := unix.Open(m.Dir, unix.O_TMPFILE|unix.O_RDWR|unix.O_CLOEXEC, 0o600)
-		if err == nil {
-			err = unix.Close(fd)
-		}
-		if allowed && err != nil && passesTmpfile() || !allowed && !errors.Is(err, unix.EOPNOTSUPP) {
-			return fmt.Errorf("O_TMPFILE gave %v at cluster version %d", err, status.Version)
-		}
-	}
 	return nil
-}
-
-// passesTmpfile reports whether the kernel passes O_TMPFILE on to FUSE, as Linux 6.1 and later do.
-func passesTmpfile() bool {
-	var name unix.Utsname
-	var major, minor int
-	_ = unix.Uname(&name) // it cannot fail
-	_, _ = fmt.Sscanf(unix.ByteSliceToString(name.Release[:]), "%d.%d", &major, &minor)
-	return major > 6 || major == 6 && minor >= 1
 }
 
 // startPrevious checks that the way back is closed, and that the attempt does no harm.

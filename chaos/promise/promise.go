@@ -7,8 +7,6 @@
 //     that overlaps the question may be stored with fewer shards than the answer knew of.
 //  2. It calls [Ask], and kills the nodes of [Promise.Loss] at once.
 //  3. It reads the noted writes through the survivors, and writes if [Promise.Writes] is set.
-//
-// Only output that release 0.2.0 already had is used, so the oracle can judge that release too.
 package promise
 
 import (

@@ -135,9 +135,6 @@ func (c *Cluster) writeConfig(n *Node, ports []int) (err error) {
 	return os.WriteFile(n.config, []byte(strings.Join(lines, "\n")+"\n"), 0o600)
 }
 
-// StartedPrevious reports whether the cluster was founded with [Options.Previous].
-func (c *Cluster) StartedPrevious() bool { return c.opts.Previous != nil }
-
 // form founds the cluster on the first node and lets the others join.
 func (c *Cluster) form(ctx context.Context) error {
 	founder := c.nodes[0]

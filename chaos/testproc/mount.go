@@ -15,7 +15,7 @@ type Mount struct {
 
 	link
 	proc *process // the supervisor
-	// worker is the process that served the mount first. An older release has no other than proc.
+	// worker is the process that served the mount first.
 	worker *worker
 }
 
@@ -41,7 +41,11 @@ func (c *Cluster) MountAs(ctx context.Context, env []string, filesystem, dir str
 	if m.link, err = c.plugIn(dir); err != nil {
 		return nil, err
 	}
-	bin, args := m.enter(c.opts.Binary, append([]string{"mount", "--foreground", "--json", filesystem, dir}, flags...))
+	binary := c.opts.Binary
+	if c.opts.Previous != nil { // mounts keep their release through an upgrade
+		binary = c.opts.Previous.Binary
+	}
+	bin, args := m.enter(binary, append([]string{"mount", "--foreground", "--json", filesystem, dir}, flags...))
 	if m.proc, err = run(bin, m.Log, args, env); err == nil {
 		var e event
 		if e, err = m.proc.wait(ctx, "mounted", m.Log); err == nil {

@@ -39,9 +39,7 @@ func (n *Node) run(args ...string) error {
 	}
 	bin, args := n.commandLine(args...)
 	env := environ()
-	if n.previous == nil { // not in the file, which earlier releases must be able to read
-		env = append(env, "CAIRN_NFS="+n.NFS)
-	}
+	env = append(env, "CAIRN_NFS="+n.NFS) // not in the file, which the tests of old data also give to old releases
 	p, err := run(bin, n.Log, args, env)
 	if err != nil {
 		return n.failed("start", err)

@@ -26,7 +26,7 @@ const (
 )
 
 // NFS is clients that read, replace, create and remove the same files over NFS. Each keeps its session
-// through all faults. They wait for [NFS.Mount].
+// through all faults. [NFS.Mount] must precede their start.
 type NFS struct {
 	Workload
 	mixedSizes
@@ -35,22 +35,12 @@ type NFS struct {
 
 // NewNFS returns the workload.
 func NewNFS(log *history.Log) *NFS {
-	w := &NFS{Workload: Workload{Name: "nfs", log: log, start: make(chan struct{})}}
+	w := &NFS{Workload: Workload{Name: "nfs", log: log}}
 	w.driver = w
 	return w
 }
 
-// Mounted reports whether the clients have started.
-func (w *NFS) Mounted() bool {
-	select {
-	case <-w.start:
-		return true
-	default:
-		return false
-	}
-}
-
-// Mount creates and exports a filesystem, and starts the clients. The cluster must have the current version.
+// Mount creates and exports a filesystem, and connects the clients.
 func (w *NFS) Mount(ctx context.Context, c *testproc.Cluster) error {
 	if err := ExportOverNFS(ctx, c, nfsFilesystem); err != nil {
 		return err
@@ -70,7 +60,6 @@ func (w *NFS) Mount(ctx context.Context, c *testproc.Cluster) error {
 			return err
 		}
 	}
-	close(w.start)
 	return nil
 }
 

@@ -50,7 +50,6 @@ type Workload struct {
 
 	clients  int           // the default if zero
 	interval time.Duration // see [Custom]
-	start    chan struct{} // unless nil, the clients wait until it is closed
 
 	values, turns, acknowledged atomic.Int64
 }
@@ -60,12 +59,6 @@ func (w *Workload) Acknowledged() int64 { return w.acknowledged.Load() }
 
 // Run works until ctx ends.
 func (w *Workload) Run(ctx context.Context, seed uint64) {
-	if w.start != nil {
-		select {
-		case <-w.start:
-		case <-ctx.Done():
-		}
-	}
 	var wg sync.WaitGroup
 	for client := range cmp.Or(w.clients, clients) {
 		wg.Go(func() { w.work(ctx, client, rand.New(rand.NewPCG(seed, uint64(client)))) })
