@@ -50,10 +50,8 @@ func chartValues(t *testing.T, root string) surface {
 }
 
 func TestChartValuesExist(t *testing.T) {
-	eachLaterRelease(t, func(t *testing.T, r release) {
-		recorded := readSurface(t, r).only("chart")
-		require.NotEmpty(t, recorded)
-		inventions := []string{"chart cluster.invented", "chart cluster.replicas: string", "chart image.pullPolicy: =Sometimes"}
-		requireKept(t, recorded, inventions, func(want surface) []string { return want.missingFrom(chartValues(t, repository)) })
-	})
+	recorded := readSurface(t, previous).only("chart")
+	require.NotEmpty(t, recorded)
+	inventions := []string{"chart cluster.invented", "chart cluster.replicas: string", "chart image.pullPolicy: =Sometimes"}
+	requireKept(t, recorded, inventions, func(want surface) []string { return want.missingFrom(chartValues(t, repository)) })
 }

@@ -112,10 +112,8 @@ func parameterTypes(list *ast.FieldList) string {
 }
 
 func TestClientAPIExists(t *testing.T) {
-	eachLaterRelease(t, func(t *testing.T, r release) {
-		recorded := readSurface(t, r).only("go")
-		require.NotEmpty(t, recorded)
-		inventions := []string{"go Invented", "go Client.Invented", "go Client.GetCA: func()(error)", "go Range: Start=int"}
-		requireKept(t, recorded, inventions, func(want surface) []string { return want.missingFrom(clientAPI(t, repository)) })
-	})
+	recorded := readSurface(t, previous).only("go")
+	require.NotEmpty(t, recorded)
+	inventions := []string{"go Invented", "go Client.Invented", "go Client.GetCA: func()(error)", "go Range: Start=int"}
+	requireKept(t, recorded, inventions, func(want surface) []string { return want.missingFrom(clientAPI(t, repository)) })
 }

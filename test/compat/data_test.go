@@ -1,7 +1,6 @@
 package compat
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"math/rand/v2"
@@ -24,6 +23,9 @@ const (
 	inventoryBackup = "inventory-at-backup.json"
 )
 
+// devNodes are the nodes of a recording.
+var devNodes = []string{"a1", "a2", "b1", "b2", "c1", "c2"}
+
 // dataFlags make encryption a choice of each request, and restores from the archive immediate.
 var dataFlags = []string{"--encryption-default", "none", "--restore-time", "1ms"}
 
@@ -33,6 +35,7 @@ type inventory struct {
 	// MaxEncrypted caps the size of each encrypted write. Ciphertext does not compress, and a
 	// recording must stay small.
 	MaxEncrypted int
+	AllEncrypted bool // the cap applies to every write
 	Round        int
 
 	Objects     []object
@@ -47,6 +50,9 @@ type inventory struct {
 	Settings     map[string]string // documents of plainBucket that are too large for the registry
 	Quota        string            // of the root account, as `cairn account quota` printed it
 	MetricsToken string
+
+	Networks []string // that may mount the filesystem plain over NFS; needs cluster version 4
+	Exports  *exports
 }
 
 // content returns data that compresses well, even after erasure coding. Its period is a prime,
@@ -66,7 +72,7 @@ func content(seed, size int) []byte {
 
 // limit returns size, capped if the data will be encrypted.
 func (inv *inventory) limit(size int, encrypted bool) int {
-	if encrypted {
+	if encrypted || inv.AllEncrypted {
 		return min(size, inv.MaxEncrypted)
 	}
 	return size
@@ -97,8 +103,12 @@ func (inv *inventory) write(t *testing.T, c *cluster) {
 		inv.writeFiles(t, c)
 	}
 	inv.writeVolumes(t, c)
-	if c.version(t) >= version.V3 {
+	active := c.version(t)
+	if active >= 3 {
 		inv.writeVersion3(t, c)
+	}
+	if active >= version.V4 {
+		inv.writeVersion4(t, c)
 	}
 }
 
@@ -110,6 +120,7 @@ func (inv *inventory) verify(t *testing.T, c *cluster, stage string) {
 		t.Run("volumes", func(t *testing.T) { inv.verifyVolumes(t, c) })
 		t.Run("files", func(t *testing.T) { inv.verifyFiles(t, c) })
 		t.Run("version 3", func(t *testing.T) { inv.verifyVersion3(t, c) })
+		inv.verifyVersion4(t, c)
 	})
 	if !ok {
 		t.FailNow()
@@ -145,6 +156,7 @@ func recordData(t *testing.T, r release, binary string) {
 	c, dev := startDev(t, binary, filepath.Join(dir, clusterDir), dataFlags...)
 	inv := create(t, c, 68<<10) // just over one encryption frame of an object
 	inv.write(t, c)
+	inv.writeExports(t, c)
 	dev.stop(t)
 
 	c, dev = startDev(t, binary, filepath.Join(dir, clusterDir), dataFlags...)
@@ -158,6 +170,15 @@ func recordData(t *testing.T, r release, binary string) {
 	pack(t, dir, r.file(dataFile))
 }
 
+// versionAfterStart returns the cluster version of a release's cluster once today's binary runs it.
+// Only the operator finalizes the upgrade from the previous release.
+func (r release) versionAfterStart() version.Cluster {
+	if r == previous {
+		return version.Min
+	}
+	return version.Max
+}
+
 func TestDataOpens(t *testing.T) {
 	t.Parallel()
 	eachRelease(t, func(t *testing.T, r release) {
@@ -165,9 +186,12 @@ func TestDataOpens(t *testing.T) {
 		inv := readJSON[inventory](t, filepath.Join(dir, inventoryAtKill))
 		c, dev := startDev(t, today, filepath.Join(dir, clusterDir), dataFlags...)
 		inv.verify(t, c, "as recorded")
-		require.Less(t, c.version(t), version.Max, "only the operator finalizes an upgrade")
-		inv.write(t, c)
-		c.finalize(t)
+		inv.verifyExports(t, c)
+		require.Equal(t, r.versionAfterStart(), c.version(t))
+		if r == previous {
+			inv.write(t, c)
+			c.finalize(t)
+		}
 		inv.write(t, c)
 		inv.verify(t, c, "after new writes")
 		requireIntact(t, c)
@@ -182,13 +206,14 @@ func TestBackupRestores(t *testing.T) {
 		offline := cli{binary: today, dir: dir}
 		writeClusterKey(t, filepath.Join(dir, clusterDir), filepath.Join(dir, "key"))
 		offline.run(t, "backup", "verify", backupDir, "--key-file", "key")
-		for _, name := range []string{"a1", "a2", "b1", "b2", "c1", "c2"} {
+		for _, name := range devNodes {
 			node := filepath.Join(dir, clusterDir, name)
 			require.NoError(t, os.RemoveAll(filepath.Join(node, "meta")))
 			offline.run(t, "restore", backupDir, "--key-file", "key", "--dir", node,
 				"--name", name, "--zone", name[:1], "--advertise", "127.0.0.1:7400") // required, but never dialled
 		}
 		c, dev := startDev(t, today, filepath.Join(dir, clusterDir), dataFlags...)
+		require.Equal(t, r.versionAfterStart(), c.version(t))
 		c.run(t, "restore", "check")
 		readJSON[inventory](t, filepath.Join(dir, inventoryBackup)).verify(t, c, "as backed up")
 		c.run(t, "restore", "accept")
@@ -203,67 +228,4 @@ func writeClusterKey(t *testing.T, devDir, file string) {
 		Key string `json:"cluster_key"`
 	}](t, filepath.Join(devDir, "a1", "node.json"))
 	require.NoError(t, os.WriteFile(file, []byte(identity.Key), 0o600))
-}
-
-// upgradeProcesses covers what a recording cannot: node certificates, addresses, large encrypted
-// data, and the release's own CLI and mounts. A release that upgrades one node at a time must also
-// read what today's version has written before the upgrade is finalized.
-func upgradeProcesses(t *testing.T, released string, rolling bool) {
-	nodes, err := testproc.Start(t.Context(), testproc.Options{
-		Binary: today, Previous: &testproc.Previous{Binary: released}, Dir: t.TempDir(),
-		Settings: []string{"one_zone: a", "restore_time: 1ms", "encryption: {default: none}"},
-	})
-	require.NoError(t, err)
-	t.Cleanup(func() {
-		nodes.Close()
-		if t.Failed() {
-			logs, _ := os.MkdirTemp("", "cairn-compat-logs-")
-			t.Logf("saving the logs of the nodes in %s: %v", logs, nodes.SaveLogs(logs))
-		}
-	})
-	startAll := func() {
-		ctx, cancel := context.WithTimeout(t.Context(), timeout)
-		defer cancel()
-		require.NoError(t, nodes.StartAll(ctx))
-	}
-	oldClients := connect(t, released, nodes.Node("a1").Dir, nodes.Node("b1").S3, nodes.Node("c1").NBD)
-	newClients := connect(t, today, nodes.Node("a1").Dir, nodes.Node("c1").S3, nodes.Node("a1").NBD)
-
-	inv := create(t, oldClients, 1<<30)
-	inv.write(t, oldClients)
-	require.NoError(t, nodes.Stop())
-	startAll()
-	inv.write(t, oldClients)
-	inv.writeToJournals(t, oldClients)
-	for _, n := range nodes.Nodes() {
-		n.Kill()
-	}
-
-	install := func(binary string) {
-		for _, n := range nodes.Nodes() {
-			nodes.Install(n, binary == released)
-		}
-		startAll()
-	}
-	install(today)
-	inv.verify(t, newClients, "after the upgrade")
-	inv.write(t, newClients)
-	if rolling {
-		require.NoError(t, nodes.Stop())
-		install(released)
-		inv.verify(t, oldClients, "after the rollback")
-		requireIntact(t, oldClients)
-		require.NoError(t, nodes.Stop())
-		install(today)
-	}
-	inv.write(t, oldClients)
-	inv.verify(t, oldClients, "with old clients")
-	inv.verify(t, newClients, "with new clients")
-	requireIntact(t, newClients)
-
-	if rolling {
-		newClients.finalize(t)
-		inv.write(t, oldClients)
-		inv.verify(t, oldClients, "finalized, with old clients")
-	}
 }

@@ -64,6 +64,26 @@ func (inv *inventory) writeToJournals(t *testing.T, c *cluster) {
 	}
 }
 
+// mapVolume maps a new volume. Each call of write adds a block through the
+// device, and compares the whole volume over NBD.
+func mapVolume(t *testing.T, c *cluster) (write, unmap func()) {
+	if !canMount() {
+		return func() {}, func() {}
+	}
+	const name = "mapped"
+	c.run(t, "volume", "create", name, "--size", "1GiB")
+	device := fieldOf(t, c.run(t, "volume", "map", name, "--json"), "device")
+	inv := inventory{Volumes: map[string][]string{}}
+	write = func() {
+		n := len(inv.Volumes[name]) + 1
+		command := fmt.Sprintf("write -P %d %dM 4k", n, n)
+		program(t, "qemu-io", append(qemuIO(device, command, "flush"), "--cache=none")...)
+		inv.Volumes[name] = append(inv.Volumes[name], command)
+		inv.verifyVolumes(t, c)
+	}
+	return write, func() { c.run(t, "volume", "unmap", name) }
+}
+
 func (inv *inventory) verifyVolumes(t *testing.T, c *cluster) {
 	for name, commands := range inv.Volumes {
 		image := filepath.Join(t.TempDir(), "image")

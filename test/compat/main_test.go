@@ -14,14 +14,15 @@ import (
 	"github.com/cairn-storage/cairn/chaos/testproc"
 )
 
-// releases are the released commits, oldest first.
+// releases are the released commits, oldest first. What any of them stored must open.
 var releases = []release{
-	firstRelease,
+	"d3c8829",
 	"d528cad7", // 0.2.0
+	"8620685a", // 0.3.0
 }
 
-// firstRelease has no cluster version, no package client and no chart.
-const firstRelease release = "d3c8829"
+// previous is the release whose programs must keep working, and whose clusters upgrade without downtime.
+var previous = releases[len(releases)-1]
 
 var (
 	record   = flag.String("record", "", "write testdata/COMMIT from this release")
@@ -37,6 +38,9 @@ var today string
 func TestMain(m *testing.M) { os.Exit(run(m)) }
 
 func run(m *testing.M) int {
+	if dir := os.Getenv(crashDirEnv); dir != "" {
+		return openAndCrash(dir, os.Getenv(crashAtEnv))
+	}
 	dir, err := os.MkdirTemp("", "cairn-compat-")
 	if err == nil {
 		defer os.RemoveAll(dir)
@@ -58,9 +62,9 @@ func eachRelease(t *testing.T, test func(*testing.T, release)) {
 	}
 }
 
-// eachLaterRelease leaves out the first release.
-func eachLaterRelease(t *testing.T, test func(*testing.T, release)) {
-	for _, r := range releases[1:] {
+// eachOldRelease leaves out the previous release.
+func eachOldRelease(t *testing.T, test func(*testing.T, release)) {
+	for _, r := range releases[:len(releases)-1] {
 		t.Run(string(r), func(t *testing.T) { test(t, r) })
 	}
 }
@@ -94,15 +98,12 @@ func TestRecord(t *testing.T) {
 		t.Skip("runs only with -record COMMIT")
 	}
 	r := release(*record)
-	require.Equal(t, releases[len(releases)-1], r, "only the last release in the list can be recorded")
+	require.Equal(t, previous, r, "only the last release in the list can be recorded")
 	require.True(t, canMount(), "recording needs root and /dev/fuse")
-	require.NoError(t, os.MkdirAll(r.file(""), 0o755))
-	if _, err := os.Stat(r.file(sessionFile)); err != nil {
-		program(t, "cp", releases[len(releases)-2].file(sessionFile), r.file(sessionFile))
-	}
 	binary, source := r.build(t)
 	t.Run("surface", func(t *testing.T) { recordSurface(t, r, binary, source) })
 	t.Run("data", func(t *testing.T) { recordData(t, r, binary) })
+	t.Run("offsite", func(t *testing.T) { recordOffsite(t, r, binary) })
 }
 
 // TestReleasedBinary runs the release itself next to today's version.
@@ -112,16 +113,17 @@ func TestReleasedBinary(t *testing.T) {
 	}
 	eachRelease(t, func(t *testing.T, r release) {
 		binary, _ := r.build(t)
+		t.Run("upgrade of server processes", func(t *testing.T) { upgradeProcesses(t, r, binary) })
+		if r != previous {
+			return
+		}
 		t.Run("old CLI against new server", func(t *testing.T) {
 			want := readSurface(t, r)
 			s := newSession(t, binary, today, want)
 			s.run(readSteps(t, r))
 			require.Empty(t, want.only(sessionKinds()...).missingFrom(s.seen))
 		})
-		t.Run("upgrade of server processes", func(t *testing.T) { upgradeProcesses(t, binary, r != firstRelease) })
-		if r == releases[len(releases)-1] {
-			t.Run("rolling upgrade", func(t *testing.T) { rollingUpgrade(t, binary) })
-			t.Run("jobs in a rolling upgrade", func(t *testing.T) { rollingJobs(t, binary) })
-		}
+		t.Run("rolling upgrade", func(t *testing.T) { rollingUpgrade(t, binary) })
+		t.Run("jobs in a rolling upgrade", func(t *testing.T) { rollingJobs(t, binary) })
 	})
 }

@@ -166,16 +166,22 @@ func connect(t *testing.T, binary, dir, s3, nbd string) *cluster {
 // startDev runs `cairn dev` on dir with the same binary as server and client.
 func startDev(t *testing.T, binary, dir string, flags ...string) (*cluster, *daemon) {
 	t.Helper()
+	return startDevWith(t, binary, dir, append([]string{"dev"}, flags...))
+}
+
+// startDevWith runs a command that takes the flags of `cairn dev`.
+func startDevWith(t *testing.T, binary, dir string, command []string) (*cluster, *daemon) {
+	t.Helper()
 	const anyPort = "127.0.0.1:0"
 	t.Cleanup(func() {
 		if log, _ := os.ReadFile(filepath.Join(dir, "cairn.log")); t.Failed() {
 			t.Logf("the end of cairn.log:\n%s", log[max(0, len(log)-3000):])
 		}
 	})
-	d := cli{binary: binary, dir: t.TempDir()}.start(t, "", append([]string{
-		"dev", "--dir", dir, "--archive", "--one-zone", "a",
+	d := cli{binary: binary, dir: t.TempDir()}.start(t, "", append(command,
+		"--dir", dir, "--archive", "--one-zone", "a",
 		"--s3", anyPort, "--admin", anyPort, "--nbd", anyPort, "--files", anyPort,
-	}, flags...)...)
+	)...)
 	return connect(t, binary, dir, fmt.Sprint(d.events[0]["s3"]), fmt.Sprint(d.events[0]["nbd"])), d
 }
 

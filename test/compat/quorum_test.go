@@ -15,7 +15,7 @@ import (
 // A release may have formed its groups with fewer voters. No command is needed to gain the others.
 func TestClusterReachesSixVoters(t *testing.T) {
 	t.Parallel()
-	eachRelease(t, func(t *testing.T, r release) {
+	eachOldRelease(t, func(t *testing.T, r release) {
 		dir := unpack(t, r.file(dataFile))
 		c, dev := startDev(t, today, filepath.Join(dir, clusterDir), dataFlags...)
 		eventually(t, func() error {

@@ -24,7 +24,7 @@ import (
 )
 
 // rollingJobs starts background work of every kind before each stage of an upgrade, and requires it
-// to finish after the stage.
+// to finish after the stage. A volume stays mapped by the release throughout.
 func rollingJobs(t *testing.T, released string) {
 	nodes, err := testproc.Start(t.Context(), testproc.Options{
 		Binary: today, Previous: &testproc.Previous{Binary: released}, Dir: t.TempDir(), Zones: 3, Nodes: 1,
@@ -35,6 +35,8 @@ func rollingJobs(t *testing.T, released string) {
 	first := nodes.Node("a1")
 	w := &backgroundWork{cluster: connect(t, released, first.Dir, first.S3, first.NBD), t: t}
 	w.configure()
+	writeToMapped, unmap := mapVolume(t, w.cluster)
+	defer unmap()
 	install := func(previous bool, names ...string) {
 		for _, name := range names {
 			w.retry(t, "node", "ok-to-stop", name, "--wait")
@@ -42,6 +44,7 @@ func rollingJobs(t *testing.T, released string) {
 			require.NoError(t, n.Stop())
 			nodes.Install(n, previous)
 			require.NoError(t, errors.Join(n.Start(), n.WaitReady(t.Context())))
+			writeToMapped()
 		}
 	}
 	w.across("mixed", func() { install(false, "a1") })
@@ -50,11 +53,12 @@ func rollingJobs(t *testing.T, released string) {
 
 	// A release takes up to 20 minutes for this, so it is left to today's version.
 	w.run(t, "volume", "create", "scheduled", "--size", "1GiB", "--tag", "backup=yes")
-	w.run(t, "volume", "schedule", "add", "hourly", "--tag", "backup=yes", "--every", "1h", "--keep", "2")
+	w.run(t, "volume", "schedule", "create", "hourly", "--tag", "backup=yes", "--every", "1h", "--keep", "2")
 	w.across("finalized", func() {
 		install(false, "a1", "b1", "c1")
 		w.binary = today
 		w.finalize(t)
+		writeToMapped()
 	})
 	w.await("the scheduled snapshot", func() bool { return strings.Contains(w.retry(t, "volume", "snapshots", "scheduled"), "snap-") })
 	w.await("the end of compaction, and no failures", func() bool {

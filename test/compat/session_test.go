@@ -84,7 +84,7 @@ func sessionKinds() []string {
 // newSession starts a server. The release's surface supplies the names of commands, routes and metrics.
 func newSession(t *testing.T, client, server string, names surface) *session {
 	dir := filepath.Join(t.TempDir(), "cluster")
-	c, dev := startDev(t, server, dir, "--egress-allow", "127.0.0.1")
+	c, dev := startDev(t, server, dir, "--egress-allow", "127.0.0.1", "--offsite-target", t.TempDir())
 	s := &session{t: t, cluster: c, server: server, admin: newAdminProxy(t, dir, names.names("route")), release: names, seen: surface{}}
 	c.binary = client
 	c.cli = c.with("CAIRN_ADMIN="+s.admin.dir, "AWS_SHARED_CREDENTIALS_FILE=one/credentials")

@@ -231,9 +231,6 @@ func (src *source) settings(structName, prefix string) (paths []string) {
 // documentedMetrics returns the names in a release's reference of metrics.
 func documentedMetrics(t *testing.T, root string) (names []string) {
 	text, err := os.ReadFile(filepath.Join(root, "docs", "reference", "metrics.md"))
-	if err != nil {
-		text, err = os.ReadFile(filepath.Join(root, "docs", "metrics.md")) // in the first release
-	}
 	require.NoError(t, err)
 	for _, m := range regexp.MustCompile("(?m)^\\| `(cairn_\\w+)`").FindAllSubmatch(text, -1) {
 		names = append(names, string(m[1]))

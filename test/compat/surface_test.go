@@ -142,27 +142,23 @@ func requireKept(t *testing.T, recorded surface, inventions []string, missing fu
 
 func TestCommandsAndFlagsExist(t *testing.T) {
 	t.Parallel()
-	eachRelease(t, func(t *testing.T, r release) {
-		inventions := []string{
-			"command cairn invented", "command cairn volume invented", "command cairn status invented",
-			"command cairn status: --invented", "command cairn status: -Z",
-			"command cairn volume create: --size", "command cairn volume create: --encrypted=",
-		}
-		requireKept(t, readSurface(t, r).only("command"), inventions, func(want surface) []string {
-			return want.missingFrom(probeCommands(t, cli{binary: today, dir: t.TempDir()}, want))
-		})
+	inventions := []string{
+		"command cairn invented", "command cairn volume invented", "command cairn status invented",
+		"command cairn status: --invented", "command cairn status: -Z",
+		"command cairn volume create: --size", "command cairn volume create: --encrypted=",
+	}
+	requireKept(t, readSurface(t, previous).only("command"), inventions, func(want surface) []string {
+		return want.missingFrom(probeCommands(t, cli{binary: today, dir: t.TempDir()}, want))
 	})
 }
 
 func TestSettingsExist(t *testing.T) {
-	eachRelease(t, func(t *testing.T, r release) {
-		inventions := []string{
-			"settings file: invented", "settings file: s3_tls.invented", "settings file: disks[].invented",
-			"settings environment: CAIRN_INVENTED",
-		}
-		requireKept(t, readSurface(t, r).only("settings"), inventions, func(want surface) []string {
-			return want.missingFrom(probeSettings(t, cli{binary: today, dir: t.TempDir()}, want))
-		})
+	inventions := []string{
+		"settings file: invented", "settings file: s3_tls.invented", "settings file: disks[].invented",
+		"settings environment: CAIRN_INVENTED",
+	}
+	requireKept(t, readSurface(t, previous).only("settings"), inventions, func(want surface) []string {
+		return want.missingFrom(probeSettings(t, cli{binary: today, dir: t.TempDir()}, want))
 	})
 }
 
@@ -171,30 +167,26 @@ func TestSettingsExist(t *testing.T) {
 func TestJSONStructsExist(t *testing.T) {
 	t.Parallel()
 	src := parseSource(t, repository)
-	eachRelease(t, func(t *testing.T, r release) {
-		inventions := []string{"struct health.Status: invented"}
-		requireKept(t, readSurface(t, r).only("struct"), inventions, func(want surface) []string {
-			return want.missingFrom(src.closestStructs(want))
-		})
+	inventions := []string{"struct health.Status: invented"}
+	requireKept(t, readSurface(t, previous).only("struct"), inventions, func(want surface) []string {
+		return want.missingFrom(src.closestStructs(want))
 	})
 }
 
 // TestSession checks exit codes, JSON output, admin routes and their replies, and metrics.
 func TestSession(t *testing.T) {
 	t.Parallel()
-	eachRelease(t, func(t *testing.T, r release) {
-		recorded := readSurface(t, r)
-		s := newSession(t, today, today, recorded)
-		s.run(readSteps(t, r))
-		inventions := []string{
-			"output cairn volume show: .invented:string", "output cairn volume show: .size_gib:string",
-			"reply GET /v1/status: .space.invented:number",
-			"route GET /v1/invented", "route PUT /v1/volumes/{volume}",
-			"metric cairn_invented_total", "metric cairn_files_call_seconds: invented=",
-		}
-		requireKept(t, recorded.only(append(sessionKinds(), "route")...), inventions, func(want surface) []string {
-			s.admin.probeRoutes(t, s.seen, want.names("route"))
-			return want.missingFrom(s.seen)
-		})
+	recorded := readSurface(t, previous)
+	s := newSession(t, today, today, recorded)
+	s.run(readSteps(t, previous))
+	inventions := []string{
+		"output cairn volume show: .invented:string", "output cairn volume show: .size_gib:string",
+		"reply GET /v1/status: .space.invented:number",
+		"route GET /v1/invented", "route PUT /v1/volumes/{volume}",
+		"metric cairn_invented_total", "metric cairn_files_call_seconds: invented=",
+	}
+	requireKept(t, recorded.only(append(sessionKinds(), "route")...), inventions, func(want surface) []string {
+		s.admin.probeRoutes(t, s.seen, want.names("route"))
+		return want.missingFrom(s.seen)
 	})
 }

@@ -1,0 +1,154 @@
+package compat
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cairn-storage/cairn/chaos/testproc"
+	"github.com/cairn-storage/cairn/internal/version"
+)
+
+// upgrade is a cluster of server processes that a release has filled.
+type upgrade struct {
+	t          *testing.T
+	nodes      *testproc.Cluster
+	inv        *inventory
+	oldClients *cluster
+	newClients *cluster
+}
+
+// upgradeProcesses covers what a recording cannot: node certificates, addresses, large encrypted
+// data, and the release's own nodes, CLI and mounts.
+func upgradeProcesses(t *testing.T, r release, released string) {
+	nodes, err := testproc.Start(t.Context(), testproc.Options{
+		Binary: today, Previous: &testproc.Previous{Binary: released}, Dir: t.TempDir(),
+		Settings: []string{"one_zone: a", "restore_time: 1ms", "encryption: {default: none}"},
+	})
+	require.NoError(t, err)
+	t.Cleanup(func() {
+		nodes.Close()
+		if t.Failed() {
+			logs, _ := os.MkdirTemp("", "cairn-compat-logs-")
+			t.Logf("saving the logs of the nodes in %s: %v", logs, nodes.SaveLogs(logs))
+		}
+	})
+	u := &upgrade{
+		t: t, nodes: nodes,
+		oldClients: connect(t, released, nodes.Node("a1").Dir, nodes.Node("b1").S3, nodes.Node("c1").NBD),
+		newClients: connect(t, today, nodes.Node("a1").Dir, nodes.Node("c1").S3, nodes.Node("a1").NBD),
+	}
+	u.inv = create(t, u.oldClients, 1<<30)
+	u.inv.write(t, u.oldClients)
+	u.inv.writeExports(t, u.oldClients)
+	if r == previous {
+		u.restartWith(true)
+	} else {
+		u.tryToRoll()
+	}
+	u.inv.write(t, u.oldClients)
+	u.inv.writeToJournals(t, u.oldClients)
+	for _, n := range nodes.Nodes() {
+		n.Kill()
+	}
+	if r == previous {
+		u.thereAndBack()
+	} else {
+		u.withoutOneNode()
+	}
+	u.inv.verifyExports(t, u.newClients)
+	requireIntact(t, u.newClients)
+}
+
+// restartWith stops the nodes that run, and starts all with the release or with today's binary.
+func (u *upgrade) restartWith(released bool) {
+	require.NoError(u.t, u.nodes.Stop())
+	for _, n := range u.nodes.Nodes() {
+		u.nodes.Install(n, released)
+	}
+	ctx, cancel := context.WithTimeout(u.t.Context(), timeout)
+	defer cancel()
+	require.NoError(u.t, u.nodes.StartAll(ctx))
+}
+
+// thereAndBack has the previous release read what today's version wrote before the upgrade is finalized.
+func (u *upgrade) thereAndBack() {
+	t, inv := u.t, u.inv
+	u.restartWith(false)
+	inv.verify(t, u.newClients, "after the upgrade")
+	inv.write(t, u.newClients)
+	u.restartWith(true)
+	inv.verify(t, u.oldClients, "after the rollback")
+	requireIntact(t, u.oldClients)
+	u.restartWith(false)
+	inv.write(t, u.oldClients)
+	inv.verify(t, u.newClients, "with new clients")
+	u.newClients.finalize(t)
+	inv.write(t, u.oldClients)
+	inv.verify(t, u.oldClients, "finalized, with old clients")
+}
+
+// tryToRoll upgrades one node of a running old cluster, which must name the right way and harm nothing.
+func (u *upgrade) tryToRoll() {
+	if u.oldClients.version(u.t) < 2 {
+		u.restartWith(true) // a node of the first release cannot go back
+		return
+	}
+	n := u.nodes.Node("c2")
+	require.NoError(u.t, n.Stop())
+	u.nodes.Install(n, false)
+	require.NoError(u.t, n.Start())
+	u.awaitLog(n, "stop all nodes, install cairn "+version.Release)
+	u.restartWith(true)
+}
+
+// withoutOneNode upgrades an old cluster while a node is down. That node then returns with its release.
+func (u *upgrade) withoutOneNode() {
+	t, late := u.t, u.nodes.Node("c2")
+	for _, n := range u.nodes.Nodes() {
+		if n != late {
+			u.nodes.Install(n, false)
+			require.NoError(t, n.Start())
+		}
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
+	defer cancel()
+	for _, n := range u.nodes.Nodes() {
+		if n != late {
+			require.NoError(t, n.WaitReady(ctx))
+		}
+	}
+	require.Equal(t, version.Max, u.newClients.version(t))
+	u.inv.verify(t, u.newClients, "after the upgrade")
+
+	require.NoError(t, late.Start())
+	u.awaitLog(late, "install cairn "+version.Release)
+	u.inv.write(t, u.newClients)
+	late.Kill()
+	u.nodes.Install(late, false)
+	require.NoError(t, late.Start())
+	require.NoError(t, late.WaitReady(t.Context()))
+	u.inv.verify(t, u.newClients, "with all nodes")
+
+	if canMount() {
+		mount := u.oldClients.try(t, "mount", "--foreground", plain, mountPoint(t))
+		require.NotZero(t, mount.exit)
+		require.Contains(t, mount.stderr, version.Previous+" or later")
+	}
+}
+
+// awaitLog waits until a node has logged a text, and empties its log.
+func (u *upgrade) awaitLog(n *testproc.Node, text string) {
+	eventually(u.t, func() error {
+		log, err := os.ReadFile(n.Log)
+		if err == nil && !strings.Contains(string(log), text) {
+			err = fmt.Errorf("%s has not logged %q:\n%s", n.Name, text, log[max(0, len(log)-2000):])
+		}
+		return err
+	})
+	require.NoError(u.t, os.Truncate(n.Log, 0))
+}
