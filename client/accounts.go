@@ -134,8 +134,7 @@ type AccessKey struct {
 	Secret  string    `json:"secret_access_key,omitempty"` // set only by CreateAccessKey
 	Created time.Time `json:"created"`
 
-	// Owner is "root" for a key of the account's root, or "user/NAME". Nodes before 0.3.0 leave it
-	// and the following fields empty.
+	// Owner is "root" for a key of the account's root, or "user/NAME".
 	Owner    string `json:"owner"`
 	Inactive bool   `json:"inactive,omitempty"`
 	// LastUsed is zero if the key was never used. Of the uses within 15 minutes, only the first is recorded.

@@ -19,7 +19,7 @@ type BackgroundJobList struct {
 	Failing int             `json:"failing"`
 	Running int             `json:"running"`
 	Waiting int             `json:"waiting"`
-	// UnknownNodes did not respond, or run a release that does not list its jobs.
+	// UnknownNodes did not respond.
 	UnknownNodes []string `json:"unknown_nodes"`
 }
 
@@ -30,7 +30,7 @@ func (l *BackgroundJobList) Summary() string {
 		s += fmt.Sprintf(" Only the first %d are listed.", len(l.Jobs))
 	}
 	if len(l.UnknownNodes) > 0 {
-		s += fmt.Sprintf(" The jobs of these nodes are missing, because they are down or not upgraded: %s.", strings.Join(l.UnknownNodes, ", "))
+		s += fmt.Sprintf(" The jobs of these nodes are missing, because they are down or starting: %s.", strings.Join(l.UnknownNodes, ", "))
 	}
 	return s
 }

@@ -37,8 +37,7 @@ func (c *Client) GetCA(ctx context.Context) (*CA, error) {
 	return fetch[CA](ctx, c, newRequest("GET /v1/ca"))
 }
 
-// RotateCA starts to replace the certificate authority. Without force, it fails with
-// [KindConflict] while a mount runs that is too old to follow.
+// RotateCA starts to replace the certificate authority. force has no effect since release 0.4.0.
 func (c *Client) RotateCA(ctx context.Context, force bool) (*CA, error) {
 	return fetch[CA](ctx, c, newRequest("POST /v1/ca/rotate").param("force", force))
 }

@@ -98,7 +98,7 @@ type NodeLoad struct {
 	Name  string `json:"name"`
 	Zone  string `json:"zone"`
 	Error string `json:"error,omitempty"` // why the fields below are empty
-	// Unsupported says that the node responded without counters: it is of an earlier release, or starting.
+	// Unsupported says that the node responded without counters, because it is still starting.
 	Unsupported bool `json:"unsupported,omitempty"`
 
 	Started    time.Time `json:"started,omitzero"` // changes when the counters restart from 0

@@ -70,7 +70,7 @@ type Filesystem struct {
 	Backup      *FilesystemBackup      `json:"backup,omitempty"`      // nil if it never had daily snapshots
 	Replication *FilesystemReplication `json:"replication,omitempty"` // nil unless it is a source or a replica
 	Mounts      uint64                 `json:"mounts"`
-	TrashDays   *int                   `json:"trash_days,omitempty"` // 0 if the trash is off; nil from an older node
+	TrashDays   *int                   `json:"trash_days,omitempty"` // 0 if the trash is off
 
 	// NFSMountCommand mounts an exported filesystem from the responding node.
 	NFSMountCommand string `json:"nfs_mount_command,omitempty"`

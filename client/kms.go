@@ -54,7 +54,7 @@ type KMSKey struct {
 	Aliases  []string   `json:"aliases"`
 	State    string     `json:"state"`    // enabled, disabled or "pending deletion"
 	Versions int        `json:"versions"` // the number of rotations plus one
-	Version  uint32     `json:"version"`  // the number of the newest version; 0 from release 0.2.0
+	Version  uint32     `json:"version"`  // the number of the newest version
 	RootKey  string     `json:"root_key"` // the root key that encrypts its material
 	Created  time.Time  `json:"created"`
 	Deletion *time.Time `json:"deletion,omitempty"` // when it will be deleted

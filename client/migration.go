@@ -58,13 +58,12 @@ type ImportIAMRequest struct {
 	Path   string `json:"path"`
 	DryRun bool   `json:"dry_run"`
 	// KeepEdits leaves the entities alone that were changed after their import, and deleted users deleted.
-	// It needs a node of 0.3.0 or later.
 	KeepEdits bool `json:"keep_edits,omitempty"`
-	// ListChanges asks for [IAMImport.Changed]. It needs a node of 0.3.0 or later.
+	// ListChanges asks for [IAMImport.Changed].
 	ListChanges bool `json:"list_changes,omitempty"`
-	// ListHolders names one of Policies, and asks for [IAMImport.Holders]. It needs a node of 0.3.0 or later.
+	// ListHolders names one of Policies, and asks for [IAMImport.Holders].
 	ListHolders string `json:"list_holders,omitempty"`
-	// NoDelete keeps the access keys that only an earlier import had. It needs a node of 0.3.0 or later.
+	// NoDelete keeps the access keys that only an earlier import had.
 	NoDelete bool             `json:"no_delete,omitempty"`
 	Policies []ImportedPolicy `json:"policies"`
 	Groups   []ImportedGroup  `json:"groups"`

@@ -19,8 +19,7 @@ func (c *Client) DeleteShare(ctx context.Context, fs, share string) error {
 	return c.exec(ctx, newRequest("DELETE /v1/files/{fs}/shares/{share}", fs, share).unbounded())
 }
 
-// DeleteUnusedShare deletes a share unless it is mounted. The error is then [KindConflict]. A node
-// of release 0.2.0 deletes it regardless.
+// DeleteUnusedShare deletes a share unless it is mounted. The error is then [KindConflict].
 func (c *Client) DeleteUnusedShare(ctx context.Context, fs, share string) error {
 	return c.exec(ctx, newRequest("DELETE /v1/files/{fs}/shares/{share}", fs, share).param("if_unused", true).unbounded())
 }

@@ -70,7 +70,6 @@ type Status struct {
 	Conditions []Condition `json:"conditions"`
 
 	// Headline says what is wrong, what clients notice, and what further failures would do.
-	// Nodes before 0.3.0 send neither it nor Problems.
 	Headline string `json:"headline"`
 	// Problems are the warnings and critical conditions, sorted under their causes.
 	Problems []Problem `json:"problems"`
@@ -123,7 +122,7 @@ type CheckResult struct {
 	Conditions []Condition `json:"conditions"`
 	// Listeners is set for the check "listeners", which passes even if it has a warning.
 	Listeners []Listener `json:"listeners,omitempty"`
-	// UnlistedNodes did not report their listeners. They are down, starting, or of an earlier release.
+	// UnlistedNodes did not report their listeners. They are down or starting.
 	UnlistedNodes []string `json:"unlisted_nodes,omitempty"`
 }
 

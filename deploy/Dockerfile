@@ -1,6 +1,5 @@
 # Builds an image from a checkout, on a host that has Docker but no Go. Unlike the image of
-# `make dist` (deploy/dist/image.go), it has a shell and runs as root by default: the compose file
-# of the first release builds this file, and needs both.
+# `make dist` (deploy/dist/image.go), it has a shell and runs as root by default.
 FROM golang:1.27 AS build
 WORKDIR /src
 COPY go.mod go.sum ./

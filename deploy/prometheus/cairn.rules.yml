@@ -303,7 +303,7 @@ groups:
           runbook_url: https://github.com/cairn-storage/cairn/blob/main/docs/operate/alerts.md#cairnupgradestalled
 
       - alert: CairnChangeUnfinished
-        expr: group by (cluster, condition) (cairn_condition{condition=~"upgrade-not-finalized|ca-rotating|admin-plain-http"})
+        expr: group by (cluster, condition) (cairn_condition{condition=~"upgrade-not-finalized|ca-rotating"})
         for: 24h
         labels: {severity: info}
         annotations:

@@ -69,7 +69,7 @@ one of the last three CAs. Give them the new one when you can.`,
 			return writeEither(g, ca, renderCA(ca))
 		}),
 	}
-	c.Flags().BoolVar(&force, "force", false, "rotate even if that cuts off mounts of the first release")
+	c.Flags().BoolVar(&force, "force", false, "has no effect since release 0.4.0")
 	c.Flags().BoolVar(&detach, "detach", false, "return without waiting for the nodes")
 	return c
 }

@@ -67,8 +67,6 @@ func (g *global) checkID(api *cluster) error {
 	where := cmp.Or(api.dir, api.URL())
 	is, err := api.ClusterIdentity(ctx)
 	switch {
-	case exitCode(err) == exitNotFound:
-		return usagef("this command is for cluster %q, but %s cannot confirm that, probably because it runs a release before 0.3.0; nothing was changed", id, where)
 	case err != nil:
 		return fmt.Errorf("check that this is cluster %q: %w", id, err)
 	case is.ID == "" || !strings.EqualFold(id, is.Short()):

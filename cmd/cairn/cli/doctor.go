@@ -103,11 +103,8 @@ func renderDoctor(checks []client.CheckResult, problems []client.Problem, p pain
 	for _, c := range checks {
 		renderListeners(&b, c.Listeners)
 		if len(c.UnlistedNodes) > 0 {
-			fmt.Fprintf(&b, "\nThese nodes do not report their listeners, because they are down, starting or older than 0.3.0: %s\n", strings.Join(c.UnlistedNodes, " "))
+			fmt.Fprintf(&b, "\nThese nodes do not report their listeners, because they are down or starting: %s\n", strings.Join(c.UnlistedNodes, " "))
 		}
-	}
-	if !slices.ContainsFunc(checks, func(c client.CheckResult) bool { return c.Name == "listeners" }) {
-		b.WriteString("\nThe node that answered is older than 0.3.0, and does not report listeners.\n")
 	}
 	if wrong == 0 && warned {
 		return b.String() + "\nNo check failed, but read the warning above.\n"

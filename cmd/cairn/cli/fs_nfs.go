@@ -161,7 +161,7 @@ func nfsAudience(x *client.NFSExport) (all []string) {
 	return all
 }
 
-// nfsChecks returns what `cairn doctor` says of NFS exports. An older node has none, and a caller may lack the permission.
+// nfsChecks returns what `cairn doctor` says of NFS exports. A caller may lack the permission to list them.
 func nfsChecks(ctx context.Context, api *cluster) (checks []client.CheckResult) {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()

@@ -131,7 +131,7 @@ func (o *fsRestoreOptions) fromSnapshot(ctx context.Context, name, path string) 
 		return nil, err
 	}
 	_, err = o.api.RestoreFile(ctx, f.ID, client.RestoreFileRequest{Path: path, To: o.to, Authorize: true})
-	if err != nil && exitCode(err) != exitUsage { // a node of an older release does not know the field
+	if err != nil {
 		return nil, err
 	}
 	out := &client.RestoredFiles{}

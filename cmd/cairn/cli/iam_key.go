@@ -58,9 +58,6 @@ var accessKeyListing = listing[client.AccessKey]{
 
 func accessKeyRow(k *client.AccessKey) string {
 	row := fmt.Sprintf("%s\t%s\t%s", k.ID, k.Account, k.Created.Format(time.RFC3339))
-	if k.Owner == "" { // the node is of an earlier release
-		return row + "\tunknown\tunknown\tunknown"
-	}
 	state, used := "active", "never"
 	if k.Inactive {
 		state = "inactive"

@@ -88,7 +88,7 @@ func newMasterKeyActionCommand(g *global, call func(*client.Client, context.Cont
 
 // showKey tells what has become of a key.
 func (g *global) showKey(name string, k *client.KMSKey) error {
-	return g.resultf(k, "%s: %s, version %d", name, keyState(k), max(int(k.Version), k.Versions))
+	return g.resultf(k, "%s: %s, version %d", name, keyState(k), k.Version)
 }
 
 func keyState(k *client.KMSKey) string {

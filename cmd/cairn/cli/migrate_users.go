@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/objectapi/migrate"
@@ -32,10 +31,6 @@ func importUsers(ctx context.Context, g *global, api *cluster, m *migrate.Migrat
 	req.DryRun, req.ListChanges = true, stale || m.Doubt() != ""
 	req.KeepEdits = true
 	result, err := api.ImportIAM(ctx, req)
-	if err != nil && strings.Contains(err.Error(), `unknown field "keep_edits"`) { // a node of 0.2.0
-		req.KeepEdits = false
-		result, err = api.ImportIAM(ctx, req)
-	}
 	if err != nil {
 		return err
 	}

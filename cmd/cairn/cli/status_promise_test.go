@@ -8,7 +8,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/chaos/promise"
-	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/node/health"
 )
 
@@ -37,12 +36,4 @@ func requireSamePromise(t *testing.T, s *health.Status) {
 		return p
 	}
 	require.Equal(t, read(s.Summary), read(s.Headline), s.Headline)
-}
-
-func TestStatusOfAnEarlierRelease(t *testing.T) {
-	shown := renderStatus(&client.Status{
-		Verdict: client.VerdictDegraded, Summary: "survives no loss",
-		Conditions: []client.Condition{{Name: "node-down", Severity: client.SeverityWarning, Message: "node a1 is down"}},
-	}, false)
-	require.Regexp(t, `(?s)^degraded: survives no loss\n.*node-down: node a1 is down`, shown)
 }

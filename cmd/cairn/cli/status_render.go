@@ -16,7 +16,7 @@ import (
 // status's own.
 func renderStatus(s *client.Status, p paint) string {
 	var b textBuffer
-	fmt.Fprintf(&b, "%s: %s\n", p.bold(verdictWord(p, s.Verdict)), cmp.Or(s.Headline, s.Summary))
+	fmt.Fprintf(&b, "%s: %s\n", p.bold(verdictWord(p, s.Verdict)), s.Headline)
 	if s.LivenessAge > 5 {
 		fmt.Fprintf(&b, "the root group has been silent for %.0f s: states are as reported directly to %s\n", s.LivenessAge, s.From)
 	}
@@ -32,7 +32,7 @@ func renderStatus(s *client.Status, p paint) string {
 // renderProblems shows each cause with its remedy, and below it one line for each kind of consequence.
 // Those that stop clients are all shown, with their own remedies.
 func renderProblems(b *textBuffer, s *client.Status, p paint) {
-	for _, problem := range problemsOf(s) {
+	for _, problem := range s.Problems {
 		fmt.Fprintf(b, "\n%s %s: %s\n         → %s\n", severityWord(p, problem.Severity), problem.Name, problem.Message, problem.Remedy)
 		alike := map[string]int{}
 		for _, c := range problem.Consequences {
@@ -50,19 +50,6 @@ func renderProblems(b *textBuffer, s *client.Status, p paint) {
 			delete(alike, c.Name)
 		}
 	}
-}
-
-// problemsOf allows for a node of an earlier release, which reports only conditions.
-func problemsOf(s *client.Status) (problems []client.Problem) {
-	if s.Headline != "" {
-		return s.Problems
-	}
-	for _, c := range s.Conditions {
-		if c.Severity != client.SeverityInfo {
-			problems = append(problems, client.Problem{Condition: c})
-		}
-	}
-	return problems
 }
 
 // renderTree shows zones, nodes and disks.

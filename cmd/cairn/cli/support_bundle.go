@@ -115,9 +115,9 @@ func saveBundle(ctx context.Context, api *cluster, path string) (*bundleManifest
 }
 
 func writeBundle(ctx context.Context, api *cluster, w io.Writer) (*bundleManifest, error) {
-	// Without this call there is nothing to collect. A node of an earlier release lacks the route.
+	// Without this call there is nothing to collect.
 	load, err := api.Load(ctx)
-	if err != nil && exitCode(err) != exitNotFound {
+	if err != nil {
 		return nil, err
 	}
 	buffered := bufio.NewWriter(w)
@@ -134,13 +134,9 @@ func writeBundle(ctx context.Context, api *cluster, w io.Writer) (*bundleManifes
 	collectFile(ctx, b, "scrub-metadata.json", api.ListMetadataScrubs)
 	collectFile(ctx, b, "usage.json", api.ResourceUsage)
 	collectFile(ctx, b, "metrics.txt", api.Metrics)
-	if err != nil {
-		b.miss("nodes", earlierRelease)
-	} else {
-		b.add("load.json", load)
-		for _, n := range load.Nodes {
-			b.collectNode(ctx, api, n.Name)
-		}
+	b.add("load.json", load)
+	for _, n := range load.Nodes {
+		b.collectNode(ctx, api, n.Name)
 	}
 	_ = b.calls.Wait() // failures are in the manifest
 	if err := ctx.Err(); err != nil {

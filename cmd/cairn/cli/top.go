@@ -22,9 +22,6 @@ const (
 	topTimeout = 10 * time.Second
 )
 
-// earlierRelease explains a missing route.
-const earlierRelease = "the node that was asked runs an earlier release; select an upgraded one with --admin"
-
 // topOptions are the flags of `cairn top`.
 type topOptions struct {
 	interval time.Duration
@@ -104,16 +101,11 @@ func (m topMeter) sample(ctx context.Context, api *cluster) (*topFrame, error) {
 	wg.Go(func() { status, statusErr = api.Status(ctx) })
 	load, err := api.Load(ctx)
 	wg.Wait()
-	note := ""
-	if exitCode(err) == exitNotFound { // an earlier release lacks the route, but has a status
-		load, err = &client.Load{}, statusErr
-		note = "no load: " + earlierRelease
-	}
 	if err != nil {
 		return &topFrame{At: time.Now().UTC(), Error: err.Error(), topUsage: topUsage{Services: topServices{}}, Nodes: []topNode{}}, err
 	}
 	frame := m.frame(load)
-	frame.At, frame.Note = time.Now().UTC(), note
+	frame.At = time.Now().UTC()
 	if statusErr != nil {
 		frame.Error = statusErr.Error()
 	} else {

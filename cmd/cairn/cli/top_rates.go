@@ -15,7 +15,6 @@ type topFrame struct {
 
 	At      time.Time      `json:"at"`
 	Error   string         `json:"error,omitempty"` // why the status, or everything, is missing
-	Note    string         `json:"note,omitempty"`  // why there is a status but no load
 	Verdict client.Verdict `json:"verdict,omitempty"`
 	Summary string         `json:"summary,omitempty"`
 
@@ -36,7 +35,7 @@ type topNode struct {
 	Name string `json:"name"`
 	Zone string `json:"zone"`
 	// State is up, restarted (since its last sample), new (no rates yet), silent, or unsupported
-	// (an earlier release, or starting).
+	// (still starting).
 	State string `json:"state"`
 	Error string `json:"error,omitempty"` // why it has no figures
 	topUsage

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"time"
@@ -18,13 +17,10 @@ func renderTop(f *topFrame, p paint) string {
 	if f.Error != "" {
 		fmt.Fprintf(&b, "%s %s\n", p.red("no status:"), plain(f.Error))
 	} else {
-		fmt.Fprintf(&b, "%s: %s\n", p.bold(verdictWord(p, f.Verdict)), plain(cmp.Or(f.headline, f.Summary)))
+		fmt.Fprintf(&b, "%s: %s\n", p.bold(verdictWord(p, f.Verdict)), plain(f.headline))
 	}
 	if f.Repair != nil {
 		renderTopRepair(&b, f.Repair, p)
-	}
-	if f.Note != "" {
-		fmt.Fprintf(&b, "\n%s\n", f.Note)
 	}
 	if len(f.Nodes) == 0 {
 		return b.String()
@@ -55,7 +51,7 @@ func renderTop(f *topFrame, p paint) string {
 		case "silent":
 			fmt.Fprintf(&b, "%s%s\n", head(n.Name, "-", "-"), p.red("does not respond"))
 		case "unsupported":
-			fmt.Fprintf(&b, "%s%s\n", head(n.Name, "-", "-"), "earlier release, or starting")
+			fmt.Fprintf(&b, "%s%s\n", head(n.Name, "-", "-"), "starting")
 		case "up":
 			rows(n.Name, n.topUsage, false, "idle")
 		default:

@@ -75,3 +75,9 @@ c1          -        -  does not respond
 	assert.Equal(t, 5, strings.Count(redraw(text, 6), "\n"), "a frame must not scroll")
 	assert.Equal(t, 12, strings.Count(redraw(text, 0), "\n"))
 }
+
+func TestTopTellsAStartingNodeFromSilence(t *testing.T) {
+	f := topMeter{}.frame(&client.Load{Nodes: []client.NodeLoad{{Name: "a1", Error: "it is still starting", Unsupported: true}}})
+	assert.Equal(t, "unsupported", f.Nodes[0].State)
+	assert.NotContains(t, renderTop(f, false), "does not respond")
+}

@@ -55,7 +55,7 @@ func runTrace(ctx context.Context, g *global, query client.TraceQuery, count int
 		if now := strings.Join(trace.Silent, ", "); now != silent {
 			silent = now
 			if now != "" {
-				fmt.Fprintf(g.err, "no requests from %s: down, or of an earlier release\n", now)
+				fmt.Fprintf(g.err, "no requests from %s: down or starting\n", now)
 			}
 		}
 		for _, r := range slices.Backward(trace.Requests) {

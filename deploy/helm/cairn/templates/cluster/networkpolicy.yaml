@@ -1,4 +1,4 @@
-{{- /* `helm upgrade --reuse-values` from release 0.2.0 has no networkPolicy. */}}
+{{- /* Values that `helm upgrade --reuse-values` has carried along since chart 0.2.0 have no networkPolicy. */}}
 {{- $policy := .Values.networkPolicy | default dict }}
 {{- if and .Values.cluster.enabled $policy.enabled }}
 {{- if and .Values.csi.enabled (not $policy.nodeCIDRs) }}
