@@ -136,7 +136,8 @@ cairn fs show home`, service, files))
 		require.Equal(t, "hellolater", run("s3 9000/demo/hello; s3 9000/demo/later"))
 	})
 
-	// The first release's file runs the nodes as root, through a shell. BusyBox stands in for Debian.
+	// The first release's file runs the nodes as root, through a shell, so root owns its volumes.
+	// BusyBox stands in for Debian.
 	t.Run("first release", func(t *testing.T) {
 		if _, err := s.try(`git -C "$CHECKOUT" show d3c8829:deploy/compose.yaml >released.yaml`); err != nil {
 			t.Skip("commit d3c8829 is not in this checkout")
@@ -148,6 +149,7 @@ cp root/bin/busybox shell/bin/
 for name in sh cat mv sleep; do ln -s busybox shell/bin/$name; done
 image=$(docker images -q cairn:latest)
 tar -C shell -c . | docker import - cairn
+sed -i 's/--found/--bootstrap/' released.yaml
 FILE=released.yaml
 compose up --detach --no-build
 until compose cp a1:/var/lib/cairn/credentials . 2>/dev/null; do [ $SECONDS -lt 300 ]; sleep 1; done

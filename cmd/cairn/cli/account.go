@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/cairn-storage/cairn/client"
 )
@@ -65,11 +64,4 @@ are deleted, and its default KMS keys are deleted after 30 days.`,
 			return g.remove("account "+args[0], func(api *cluster) error { return api.DeleteAccount(c.Context(), args[0]) })
 		},
 	}
-}
-
-// accountFlag adds --account to a set of flags, and its former name, which scripts have.
-func accountFlag(flags *pflag.FlagSet, account *string, usage string) {
-	flags.StringVar(account, "account", "", usage)
-	flags.StringVar(account, "user", "", usage)
-	flags.Lookup("user").Hidden = true
 }

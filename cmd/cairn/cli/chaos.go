@@ -66,7 +66,6 @@ collected.`,
 	f.StringSliceVar(&names, "nemeses", nemesis.Names(), "kinds of fault to inject")
 	f.DurationVar(&o.Hold, "hold", 8*time.Second, "mean duration of a fault")
 	f.DurationVar(&o.Patience, "heal-timeout", 10*time.Minute, "time allowed for the cluster to heal after a fault")
-	keepOldFlag(f, "heal-timeout", "patience")
 	f.DurationVar(&o.ThrottleAfter, "throttle-after", 0, "slow the clients down once a step of a fault has lasted this long, for hosts that are short of CPU (default never)")
 	f.StringVar(&o.Binary, "binary", "", "cairn executable for the nodes and mounts (default this one)")
 	f.StringVar(&o.PreviousBinary, "previous-binary", "", "cairn executable that the upgrade starts from (default --binary, limited to its previous cluster version)")

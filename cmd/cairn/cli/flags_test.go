@@ -16,27 +16,31 @@ func findCommand(t *testing.T, path string) *cobra.Command {
 	return c
 }
 
-// Both spellings of a renamed flag set the same value, and the help shows only
-// the new one.
-func TestOldFlagNames(t *testing.T) {
-	for _, f := range []struct{ command, name, old, value string }{
-		{"chaos", "heal-timeout", "patience", "4m0s"},
-		{"restore", "generation", "era", "7"},
-		{"simulate", "utilization", "fill", "0.25"},
-		{"fs create", "account", "user", "alice"},
+func TestOldNamesAreRejectedWithTheCurrentName(t *testing.T) {
+	for line, current := range map[string]string{
+		"server --found":              "--bootstrap",
+		"server --found=false":        "--bootstrap",
+		"restore backup --era 7":      "--generation",
+		"chaos dir --patience 4m":     "--heal-timeout",
+		"simulate --fill 0.25":        "--utilization",
+		"fs create home --user alice": "--account",
+		"fs import home --user alice": "--account",
+		"target list --user alice":    "--account",
+		"scrub pace":                  "cairn scrub throttle",
+		"scrub pace 1 --json":         "cairn scrub throttle",
+		"iam user":                    "cairn account",
+		"iam user quota a --bytes 1G": "cairn account",
 	} {
-		for _, spelling := range []string{f.name, f.old} {
-			c := findCommand(t, f.command)
-			require.NoError(t, c.ParseFlags([]string{"--" + spelling, f.value}))
-			require.Equal(t, f.value, c.Flag(f.name).Value.String(), "cairn %s --%s", f.command, spelling)
-			require.Contains(t, c.UsageString(), "--"+f.name)
-			require.NotContains(t, c.UsageString(), "--"+f.old)
-		}
+		var out strings.Builder
+		code := Main(strings.Fields(line), nil, &out, &out)
+		require.Equal(t, exitUsage, code, line)
+		require.Contains(t, out.String(), "; use `"+current+"`", line)
 	}
 }
 
-func TestOldCommandNames(t *testing.T) {
-	for old, name := range map[string]string{"scrub pace": "scrub throttle", "iam user add": "account add"} {
-		require.Equal(t, findCommand(t, name).Short, findCommand(t, old).Short)
-	}
+func TestOnlyAFlagOfTheCommandIsNamed(t *testing.T) {
+	var out strings.Builder
+	code := Main([]string{"version", "--found"}, nil, &out, &out)
+	require.Equal(t, exitUsage, code)
+	require.NotContains(t, out.String(), "--bootstrap")
 }

@@ -58,7 +58,7 @@ You cannot change this later.`,
 
 // addNewFilesystemFlags adds the flags for what cannot be changed later.
 func addNewFilesystemFlags(c *cobra.Command, q *client.CreateFilesystemRequest) {
-	accountFlag(c.Flags(), &q.Account, "account that owns the filesystem (default root)")
+	c.Flags().StringVar(&q.Account, "account", "", "account that owns the filesystem (default root)")
 	c.Flags().BoolVar(&q.Encrypted, "encrypted", false, "encrypt the filesystem at rest")
 	c.Flags().StringVar(&q.Key, "key", "", "KMS key alias or ID (default alias/aws/elasticfilesystem)")
 }

@@ -39,7 +39,22 @@ func namesNoSubcommand(c *cobra.Command, args []string) bool {
 	return len(args) > 0 && c.HasSubCommands() && placeholder(c, 0) == ""
 }
 
+// renamed has the current name of each flag and command that release 0.4.0 stopped accepting.
+var renamed = map[string]string{
+	"--found":          "--bootstrap",
+	"--era":            "--generation",
+	"--patience":       "--heal-timeout",
+	"--fill":           "--utilization",
+	"--user":           "--account",
+	"cairn scrub pace": "cairn scrub throttle",
+	"cairn iam user":   "cairn account",
+}
+
 func unknownCommand(c *cobra.Command, word string) error {
+	current := renamed[c.CommandPath()+" "+word]
+	if current != "" {
+		return usagef("unknown command %q for %q; use `%s`", word, c.CommandPath(), current)
+	}
 	return usagef("unknown command %q for %q (see `%[2]s --help`)%s", word, c.CommandPath(), didYouMean(similarCommands(c, word)))
 }
 
@@ -49,6 +64,10 @@ func explainFlagError(c *cobra.Command, err error) error {
 	}
 	var similar []string
 	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok {
+		current := renamed["--"+unknown.GetSpecifiedName()]
+		if c.Flag(strings.TrimPrefix(current, "--")) != nil {
+			return usagef("%w; use `%s`", err, current)
+		}
 		c.Flags().VisitAll(func(f *pflag.Flag) {
 			if !f.Hidden && resembles(unknown.GetSpecifiedName())(f.Name) {
 				similar = append(similar, "--"+f.Name)

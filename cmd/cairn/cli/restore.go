@@ -44,7 +44,6 @@ other nodes.`,
 	o.bind(c)
 	o.add(c)
 	c.Flags().Uint8Var(&o.era, "generation", 0, "restore generation, the same on all nodes (default the backup's plus one)")
-	keepOldFlag(c.Flags(), "generation", "era")
 	c.AddCommand(newRestoreCheckCommand(g), newRestoreAcceptCommand(g))
 	return c
 }

@@ -54,7 +54,6 @@ differs from the majority, or cannot read its state, is replaced from a good one
 	}
 	c.AddCommand(start, metadata, &cobra.Command{
 		Use:     "throttle [DISK...]",
-		Aliases: []string{"pace"},
 		Short:   "Return full-speed scrubs to the background rate",
 		Example: "  cairn scrub throttle",
 		RunE:    func(c *cobra.Command, args []string) error { return runScrubSpeed(c.Context(), g, args, false, false) },

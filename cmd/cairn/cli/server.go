@@ -106,10 +106,6 @@ func (o *serverOptions) bind(c *cobra.Command) {
 	f.Lookup("test-max-version").Hidden = true
 	for _, k := range config.Keys() {
 		bindSetting(f, k, o.flags)
-		if k.Former != nil {
-			keepOldFlag(f, k.Flag, k.Former.Flag)
-			f.Lookup(k.Former.Flag).Value = formerFlag{f.Lookup(k.Flag).Value, k.Former.Path, o.flags}
-		}
 	}
 }
 
@@ -120,18 +116,6 @@ func bindSetting(f *pflag.FlagSet, k config.Key, into map[string]string) *pflag.
 		flag.NoOptDefVal = "true"
 	}
 	return flag
-}
-
-// formerFlag is the former flag of a setting. It also records that this name was used.
-type formerFlag struct {
-	pflag.Value
-	path string
-	into map[string]string
-}
-
-func (v formerFlag) Set(s string) error {
-	v.into[v.path] = s
-	return v.Value.Set(s)
 }
 
 // settingFlag is a flag that overrides a setting.

@@ -11,7 +11,7 @@ import (
 )
 
 func TestBootstrapFlag(t *testing.T) {
-	for flag, want := range map[string]bool{"--bootstrap": true, "--found": true, "--bootstrap=false": false, "--found=false": false} {
+	for flag, want := range map[string]bool{"--bootstrap": true, "--bootstrap=false": false} {
 		o, c := serverOptions{flags: map[string]string{}}, &cobra.Command{}
 		o.bind(c)
 		require.NoError(t, c.ParseFlags([]string{flag, "--name=a1", "--zone=a", "--dir=d", "--advertise=127.0.0.1:7400"}))
@@ -19,11 +19,10 @@ func TestBootstrapFlag(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, want, cfg.Found, flag)
 		require.Contains(t, c.Flags().FlagUsages(), "--bootstrap")
-		require.NotContains(t, c.Flags().FlagUsages(), "--found")
 	}
 }
 
-// Somebody leaves --found in the command line of the first node.
+// Somebody leaves --bootstrap in the command line of the first node.
 func TestFoundLeavesANodeAlone(t *testing.T) {
 	cfg := &config.Config{Name: "a1", Zone: "a", Dir: t.TempDir(), Found: true}
 	require.NoError(t, node.Found(cfg))

@@ -69,7 +69,6 @@ and its ranges split and move.`,
 	f.StringVar(&o.svg, "svg", "", "file for a chart of disk utilization after each event (default none)")
 	f.Float64Var(&o.diskTB, "disk-tb", float64(d.DiskBytes)/1e12, "size of a disk in TB")
 	f.Float64Var(&o.fill, "utilization", d.Fill, "fraction of the capacity in use")
-	keepOldFlag(f, "utilization", "fill")
 	f.Float64Var(&o.diskSpeed, "disk-mbps", d.Caps.DiskBytes/1e6, "background bandwidth per disk in MB/s")
 	f.Float64Var(&o.nodeSpeed, "node-mbps", d.Caps.NodeBytes/1e6, "background bandwidth per node in MB/s")
 	f.Uint64Var(&o.seed, "seed", 1, "seed that selects the components to fail")

@@ -69,7 +69,7 @@ func insteadOfVerb(c *cobra.Command, verb string) string {
 // "cairn fs mount". Short and everyday ones come first.
 func namesakes(c *cobra.Command, name string) (paths []string) {
 	for _, other := range slices.Concat(allCommands(c)[1:], c.Root().Commands()) {
-		if other.Name() == name && other.IsAvailableCommand() && !other.Parent().Hidden {
+		if other.Name() == name && other.IsAvailableCommand() {
 			paths = append(paths, other.CommandPath())
 		}
 	}

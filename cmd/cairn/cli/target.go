@@ -15,7 +15,7 @@ import (
 func newTargetCommand(g *global) *cobra.Command {
 	c := group("target", "Manage destinations for S3 events and replication")
 	c.Example = "  cairn target create thumbnails webhook https://example.com/s3-events && cairn target test thumbnails"
-	accountFlag(c.PersistentFlags(), new(string), "account whose buckets may use the target (default root; for list, all)")
+	c.PersistentFlags().String("account", "", "account whose buckets may use the target (default root; for list, all)")
 	c.AddCommand(newTargetAddCommand(g), newTargetTestCommand(g), newTargetRemoveCommand(g))
 	c.AddCommand(targetListing.listCommand(g, "", "List targets, without their secrets", "cairn target list"))
 	c.AddCommand(targetListing.showCommand(g, "NAME", "Show a target, without its secrets", "cairn target show thumbnails"))
