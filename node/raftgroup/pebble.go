@@ -9,6 +9,7 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/durable"
 	"github.com/cairn-storage/cairn/node/pebbleerr"
+	"github.com/cairn-storage/cairn/node/pebblesched"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -81,10 +82,7 @@ func (h *Host) dbOptions() *pebble.Options {
 	}
 	// A table that came in as if it were a memtable would be lost with the memtables.
 	o.Experimental.DisableIngestAsFlushable = func() bool { return true }
-	// Pebble's default wakes up ten times a second to see whether more compactions
-	// are allowed by now, which on an idle process of many stores is most of the
-	// work. Without it they are granted when one is wanted or ends.
-	o.Experimental.CompactionScheduler = pebble.NewConcurrencyLimitSchedulerWithNoPeriodicGrantingForTest()
+	o.Experimental.CompactionScheduler = pebblesched.New()
 	for i := range o.Levels {
 		o.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
 		o.Levels[i].BlockSize = blockSize

@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/cairn-storage/cairn/node/pebbleerr"
+	"github.com/cairn-storage/cairn/node/pebblesched"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -51,9 +52,7 @@ func openIndexWith(tables *pebble.FileCache, fs vfs.FS, dir string, create bool)
 	opts.EventListener = &pebble.EventListener{DataCorruption: func(i pebble.DataCorruptionInfo) {
 		x.fail(store.Errorf(store.KindCorrupt, "read index", "file %s is damaged: %w", i.Path, i.Details))
 	}}
-	// Compactions are granted when one is wanted or ends; Pebble's default also
-	// wakes up ten times a second to see whether one is allowed by now.
-	opts.Experimental.CompactionScheduler = pebble.NewConcurrencyLimitSchedulerWithNoPeriodicGrantingForTest()
+	opts.Experimental.CompactionScheduler = pebblesched.New()
 	for i := range opts.Levels {
 		opts.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
 	}
