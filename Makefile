@@ -1,4 +1,4 @@
-# CONTRIBUTING.md describes these targets. test/run.sh has the steps of the three that test.
+# CONTRIBUTING.md describes these targets. test/run.sh has the steps of those that test.
 
 ifneq ($(shell uname -s),Linux)
 $(error Cairn runs only on Linux: build it on a Linux host, virtual machine or container)
@@ -8,7 +8,7 @@ BUILD := CGO_ENABLED=0 go build -trimpath -ldflags '-s -w'
 ARCHS ?= amd64 arm64
 PREFIX ?= /usr/local
 
-.PHONY: run build install dist check test test-all bench bench-compare profile generate
+.PHONY: run build install dist check test test-long test-all bench bench-compare profile generate
 
 run: build
 	./bin/cairn dev
@@ -25,7 +25,7 @@ dist: build
 	rm -rf dist
 	go run -C deploy/dist . -source ../.. -native ../../bin/cairn -out ../../dist $(ARCHS:%=../../bin/%/cairn)
 
-check test test-all:
+check test test-long test-all:
 	./test/run.sh $@
 
 PEERS ?= $(HOME)/.cache/cairn-bench-peers

@@ -6,8 +6,8 @@ cd "$(dirname "$0")/.."
 release=d3c8829
 
 if ! git cat-file -e "$release^{commit}" 2>/dev/null; then
-	echo "staticcheck skipped: commit $release is not in this checkout; run 'git fetch --unshallow'"
-	exit
+	echo "commit $release is not in this checkout; run 'git fetch --unshallow'"
+	exit 77 # test/run.sh reports that the check did not run
 fi
 tmp=$(mktemp -d)
 trap 'rm -r "$tmp"' EXIT

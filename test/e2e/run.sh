@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
-# Runs the tests of a compiled test binary side by side, each in a process and in namespaces of
-# its own: test/e2e/run.sh BINARY [TEST FLAG...]
+# Runs tests of a compiled test binary side by side, each in a process and in namespaces of its own:
+#
+#	BINARY -test.list . | test/e2e/run.sh BINARY [TEST FLAG...]
+#
 # The output is that of `go test -v`, with a result line for each test. test/report shortens it.
 set -euo pipefail
 cd "$(dirname "$0")"
@@ -26,9 +28,10 @@ unshare --net true 2>/dev/null || lanes=1
 # The longest tests start first, so that none of them runs alone at the end.
 longest='^Test(ChaosCommand|Kill|Clients|VolumeClients|S3Scripts|AWSScripts)$'
 # These tests check rates, latencies and timeouts, so each runs alone, after the others.
-alone=(TestCSITakeover TestFiles TestNFSGuest TestPackageUnderSystemd TestVolumeLimits TestVolumeMapFaults TestRollingUpgrade)
-names=$("$1" -test.list '^Test' | grep -vxF "$(printf '%s\n' "${alone[@]}")")
+alone='^Test(CSITakeover|Files|NFSGuest|PackageUnderSystemd|VolumeLimits|VolumeMapFaults|RollingUpgrade)$'
+names=$(cat)
 status=0
-{ grep -E "$longest" <<<"$names"; grep -vE "$longest" <<<"$names"; } | xargs -P $lanes -I{} bash -c 'one "$@"' bash {} "$@" || status=1
-for name in "${alone[@]}"; do one "$name" "$@" || status=1; done
+{ sed -En "/$longest/p" <<<"$names"; sed -E "/$longest/d; /$alone/d" <<<"$names"; } |
+	xargs -r -P $lanes -I{} bash -c 'one "$@"' bash {} "$@" || status=1
+for name in $(grep -E "$alone" <<<"$names"); do one "$name" "$@" || status=1; done
 exit $status
