@@ -29,9 +29,6 @@ func newAccountAddCommand(g *global) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if c.Parent().Name() == "user" {
-				fmt.Fprintf(g.err, "note: %s is a new account (a tenant), not a user of yours; `aws iam create-user` creates users\n", u.Name)
-			}
 			return g.resultf(u, "created account %s; give it a key with `cairn iam key create %s`", u.Name, u.Name)
 		}),
 	}

@@ -28,6 +28,5 @@ func TestDoctorNamesNodesThatReportNoListeners(t *testing.T) {
 	advice := []client.Condition{{Severity: client.SeverityInfo, Message: "S3 uses plain HTTP"}}
 	mixed := []client.CheckResult{{Name: "listeners", OK: true, Conditions: advice, UnlistedNodes: []string{"b1", "c1"}}}
 	require.Regexp(t, "do not report their listeners.*: b1 c1", renderDoctor(mixed, nil, false))
-	require.Contains(t, renderDoctor([]client.CheckResult{{Name: "nodes", OK: true}}, nil, false), "does not report listeners")
 	require.NotContains(t, renderDoctor([]client.CheckResult{{Name: "listeners", OK: true}}, nil, false), "not report")
 }

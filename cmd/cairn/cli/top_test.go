@@ -54,7 +54,7 @@ func TestTopText(t *testing.T) {
 	m := topMeter{}
 	m.frame(&client.Load{Nodes: []client.NodeLoad{s3Load("a1", 1, 1, 0, 0), s3Load("b1", 1, 1, 0, 0)}})
 	f := m.frame(&client.Load{Nodes: []client.NodeLoad{s3Load("a1", 1, 3, 160, 4), s3Load("b1", 1, 3, 0, 0), {Name: "c1", Error: "down"}}})
-	f.addStatus(&client.Status{Verdict: client.VerdictDegraded, Summary: "survives no further loss", Repairs: client.Repairs{
+	f.addStatus(&client.Status{Verdict: client.VerdictDegraded, Headline: "survives no further loss", Repairs: client.Repairs{
 		GroupsDone: 3, GroupsTotal: 8, SlotsMoving: 5, Pace: client.Pace{BytesPerSecond: 50 << 20},
 	}})
 	f.At = time.Date(2000, 1, 1, 12, 0, 0, 0, time.Local)
