@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/cairn-storage/cairn/client"
 )
@@ -29,9 +28,6 @@ func newAccountAddCommand(g *global) *cobra.Command {
 			u, err := api.CreateAccount(c.Context(), args[0])
 			if err != nil {
 				return err
-			}
-			if c.Parent().Name() == "user" {
-				fmt.Fprintf(g.err, "note: %s is a new account (a tenant), not a user of yours; `aws iam create-user` creates users\n", u.Name)
 			}
 			return g.resultf(u, "created account %s; give it a key with `cairn iam key create %s`", u.Name, u.Name)
 		}),
@@ -65,11 +61,4 @@ are deleted, and its default KMS keys are deleted after 30 days.`,
 			return g.remove("account "+args[0], func(api *cluster) error { return api.DeleteAccount(c.Context(), args[0]) })
 		},
 	}
-}
-
-// accountFlag adds --account to a set of flags, and its former name, which scripts have.
-func accountFlag(flags *pflag.FlagSet, account *string, usage string) {
-	flags.StringVar(account, "account", "", usage)
-	flags.StringVar(account, "user", "", usage)
-	flags.Lookup("user").Hidden = true
 }

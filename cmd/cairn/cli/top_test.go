@@ -54,7 +54,7 @@ func TestTopText(t *testing.T) {
 	m := topMeter{}
 	m.frame(&client.Load{Nodes: []client.NodeLoad{s3Load("a1", 1, 1, 0, 0), s3Load("b1", 1, 1, 0, 0)}})
 	f := m.frame(&client.Load{Nodes: []client.NodeLoad{s3Load("a1", 1, 3, 160, 4), s3Load("b1", 1, 3, 0, 0), {Name: "c1", Error: "down"}}})
-	f.addStatus(&client.Status{Verdict: client.VerdictDegraded, Summary: "survives no further loss", Repairs: client.Repairs{
+	f.addStatus(&client.Status{Verdict: client.VerdictDegraded, Headline: "survives no further loss", Repairs: client.Repairs{
 		GroupsDone: 3, GroupsTotal: 8, SlotsMoving: 5, Pace: client.Pace{BytesPerSecond: 50 << 20},
 	}})
 	f.At = time.Date(2000, 1, 1, 12, 0, 0, 0, time.Local)
@@ -74,4 +74,10 @@ c1          -        -  does not respond
 `, text)
 	assert.Equal(t, 5, strings.Count(redraw(text, 6), "\n"), "a frame must not scroll")
 	assert.Equal(t, 12, strings.Count(redraw(text, 0), "\n"))
+}
+
+func TestTopTellsAStartingNodeFromSilence(t *testing.T) {
+	f := topMeter{}.frame(&client.Load{Nodes: []client.NodeLoad{{Name: "a1", Error: "it is still starting", Unsupported: true}}})
+	assert.Equal(t, "unsupported", f.Nodes[0].State)
+	assert.NotContains(t, renderTop(f, false), "does not respond")
 }
