@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/clustertime"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -51,7 +50,7 @@ func (s *Server) saveIAM(life context.Context, limit time.Duration) {
 	ctx, cancel := context.WithTimeout(life, limit)
 	defer cancel()
 	err := s.iam.SaveSignOuts(ctx, clustertime.Now())
-	if err != nil && life.Err() == nil && store.ReasonOf(err) != version.Reason {
+	if err != nil && life.Err() == nil {
 		s.cfg.Logger.Warn("cannot tell the other nodes of a console sign-out yet", "err", err)
 	}
 	if err := s.iam.SaveKeyUses(ctx, clustertime.Now()); err != nil {

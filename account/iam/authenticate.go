@@ -16,7 +16,7 @@ type KeyRow struct {
 	Inactive bool      `json:",omitempty"`
 	Created  time.Time `json:",omitzero"` // zero: the row's
 	Sealed   []byte    // the secret, bound to the key's id, the account and UserID
-	// Switches counts the changes of Inactive since cluster version 4; see [Service.SwitchKey].
+	// Switches counts the changes of Inactive; see [Service.SwitchKey].
 	Switches uint64 `json:",omitempty"`
 
 	// Only imported keys have these. Policy must allow a request in addition to the user's policies.

@@ -21,7 +21,7 @@
 // knew last: the root's being down does not stop data.
 //
 // A session ends for good with its access key ([KeyEpoch]). A session of the console also ends when
-// its user signs out ([Service.SignOut]). Both are stored only from cluster version 4 on.
+// its user signs out ([Service.SignOut]).
 //
 // # Secrets
 //

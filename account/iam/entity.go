@@ -17,7 +17,7 @@ type Entity struct {
 	Path    string // begins and ends with "/"
 	Created time.Time
 	Tags    map[string]string `json:",omitempty"`
-	// Imported is a digest of the entity as an import left it; see [Service.MarkImported].
+	// Imported is a digest of the entity as an import left it.
 	Imported string `json:",omitempty"`
 }
 

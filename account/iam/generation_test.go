@@ -33,7 +33,7 @@ func TestDeactivationEndsTheSessionsOfLostEpochs(t *testing.T) {
 	s := &Service{Generation: func() store.Era { return 1 }}
 	lost := KeyEpoch{Switches: 2}
 	var k KeyRow
-	require.NoError(t, s.SwitchKey(t.Context(), &k, true))
-	require.NoError(t, s.SwitchKey(t.Context(), &k, false))
+	s.SwitchKey(&k, true)
+	s.SwitchKey(&k, false)
 	require.False(t, KeyEpoch{Switches: k.Switches}.Continues(lost))
 }

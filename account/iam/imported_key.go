@@ -1,11 +1,9 @@
 package iam
 
 import (
-	"context"
 	"crypto/subtle"
 	"fmt"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -27,16 +25,6 @@ func (s *Service) UserKeyAttrs(account store.Name, user *Entity, id, secret stri
 func (s *Service) HasSecret(id string, row KeyRow, secret string) bool {
 	_, stored, err := s.open(store.Name{Name: boundKey(id, row.UserID), Attrs: row.Sealed})
 	return err == nil && subtle.ConstantTimeCompare([]byte(stored), []byte(secret)) == 1
-}
-
-// MarkImported sets [Entity.Imported], except below cluster version 4. The caller stores the entity.
-func (s *Service) MarkImported(ctx context.Context, e *Entity, digest string) error {
-	err := s.require(ctx, "record an import", version.V4)
-	if store.ReasonOf(err) == version.Reason {
-		return nil
-	}
-	e.Imported = digest
-	return err
 }
 
 func checkChosenKey(id, secret string) error {

@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -111,8 +110,7 @@ func (u *unsavedSignOuts) forget(row signOutRow, saved *signOuts) {
 }
 
 // SignOut ends a login of who. If it returns nil, that is durable and holds on all nodes. After an
-// error, such as that of [version.NotFinalized], it holds in this process, and
-// [Service.SaveSignOuts] stores it later. From cluster version 4 on, it also survives a restart.
+// error it holds in this process, also across a restart, and [Service.SaveSignOuts] stores it later.
 func (s *Service) SignOut(ctx context.Context, who *Identity, l Login, now time.Time) error {
 	row := signOutRowOf(who)
 	s.signOuts.add(row, l, now)
@@ -120,9 +118,6 @@ func (s *Service) SignOut(ctx context.Context, who *Identity, l Login, now time.
 	if err == nil {
 		s.pruneSignOuts(ctx, row.owner, now)
 		return nil
-	}
-	if store.ReasonOf(err) == version.Reason {
-		return err
 	}
 	return errors.Join(err, s.signOuts.keep())
 }
@@ -145,9 +140,6 @@ func (s *Service) saveSignOuts(ctx context.Context, row signOutRow, now time.Tim
 	unsaved := s.signOuts.get(row)
 	if unsaved == nil { // a concurrent call has stored them
 		return nil
-	}
-	if err := s.require(ctx, "sign out on all nodes", version.V4); err != nil {
-		return err
 	}
 	for {
 		err := s.storeSignOuts(ctx, row, *unsaved, now)

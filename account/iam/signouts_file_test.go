@@ -9,14 +9,26 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/account/iam"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
 )
 
+// failingNames is a registry that creates no entry while it is down.
+type failingNames struct {
+	store.Names
+	down bool
+}
+
+func (f *failingNames) CreateName(ctx context.Context, n store.Name) (store.Name, error) {
+	if f.down {
+		return store.Name{}, store.Errorf(store.KindUnavailable, "create name", "no leader")
+	}
+	return f.Names.CreateName(ctx, n)
+}
+
 func TestASignOutWithoutAQuorumSurvivesARestart(t *testing.T) {
 	ctx := t.Context()
-	names := memstore.New()
+	names := &failingNames{Names: memstore.New()}
 	path := filepath.Join(t.TempDir(), "sign-outs.json")
 	start := func() *iam.Service {
 		s := iam.New(names, [32]byte{1})
@@ -33,10 +45,9 @@ func TestASignOutWithoutAQuorumSurvivesARestart(t *testing.T) {
 		require.NoError(t, err)
 		return out
 	}
-	cutOff.Require = func(context.Context, string, version.Cluster) error {
-		return store.Errorf(store.KindUnavailable, "read version", "no leader")
-	}
+	names.down = true
 	require.Error(t, cutOff.SignOut(ctx, who, login, time.Now()))
+	names.down = false
 
 	other := iam.New(names, [32]byte{1})
 	restarted := start()

@@ -11,7 +11,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
 )
@@ -35,10 +34,6 @@ func signOutRows(t *testing.T, s *Service) []store.Name {
 	rows, err := s.names.ListNames(t.Context(), store.NameSignOuts, "", "", 10)
 	require.NoError(t, err)
 	return rows
-}
-
-func atVersion3(_ context.Context, op string, need version.Cluster) error {
-	return version.NotFinalized(op, need, version.V3)
 }
 
 func TestConcurrentSignOutsHoldOnAllNodes(t *testing.T) {
@@ -81,22 +76,6 @@ func TestSignOutsAreBounded(t *testing.T) {
 	require.Len(t, signOutRows(t, a), 1, "the expired row is deleted")
 }
 
-func TestSignOutBeforeFinalization(t *testing.T) {
-	a, b, who := twoNodes(t)
-	a.Require = atVersion3
-	now := time.Now()
-	l := Login{"one", now.Add(time.Hour)}
-	require.Equal(t, version.Reason, store.ReasonOf(a.SignOut(t.Context(), who, l, now)))
-	require.True(t, signedOut(t, a, who, l))
-	require.Error(t, a.SaveSignOuts(t.Context(), now))
-	require.Empty(t, signOutRows(t, a))
-
-	a.Require = nil
-	require.NoError(t, a.SaveSignOuts(t.Context(), now))
-	require.True(t, signedOut(t, b, who, l))
-	require.Empty(t, a.signOuts.list())
-}
-
 // noQuorum is a registry that has only its local copy.
 type noQuorum struct{ store.Names }
 
@@ -129,17 +108,14 @@ func TestSignOutWithoutQuorum(t *testing.T) {
 		b.names = a.names
 		require.NoError(t, b.SaveSignOuts(t.Context(), now))
 		require.True(t, signedOut(t, a, who, second))
+		require.Empty(t, b.signOuts.list())
 	})
 }
 
-func TestKeyEpochIsNotStoredBeforeFinalization(t *testing.T) {
+func TestAReferenceWithoutAnEpochEndsWithItsKey(t *testing.T) {
 	a, _, _ := twoNodes(t)
-	a.Require = atVersion3
-	var k KeyRow
-	require.NoError(t, a.SwitchKey(t.Context(), &k, true))
-	require.Equal(t, KeyRow{Inactive: true}, k)
-	a.Require = nil
-	require.NoError(t, a.SwitchKey(t.Context(), &k, false))
-	require.False(t, KeyEpoch{7, k.Switches}.Continues(KeyEpoch{}), "a session of release 0.2.0 does not return either")
 	require.True(t, KeyEpoch{Row: 7}.Continues(KeyEpoch{}))
+	k := KeyRow{Inactive: true}
+	a.SwitchKey(&k, false)
+	require.False(t, KeyEpoch{7, k.Switches}.Continues(KeyEpoch{}))
 }

@@ -1,7 +1,6 @@
 package kms
 
 import (
-	"encoding/binary"
 	"encoding/json"
 	"sync/atomic"
 
@@ -36,28 +35,21 @@ const (
 // entry is the attributes of a key.
 //
 // Format 2: u8 format | the entry in JSON.
-// Format 1, which is only read: u8 format | u8 state | u64 deletion ms | for each version, from
-// 1 on: 24 B nonce | sealed material.
+// For format 1, see [entry.decodeFirst].
 type entry struct {
 	Key
 	// Envelope is the envelope key, wrapped under [Key.RootKey]. A key of format 1 has none until
 	// it is rotated or wrapped anew.
 	Envelope []byte   `json:",omitempty"`
 	Versions [][]byte `json:",omitempty"` // sealed
-	// Numbers are those of the versions, unless they count from 1 without a gap. From cluster version 4.
+	// Numbers are those of the versions, unless they count from 1 without a gap.
 	Numbers []uint32 `json:",omitempty"`
 
 	gen  uint64
 	open atomic.Pointer[xgcm.Key] // the envelope key, once it was unwrapped
 }
 
-const (
-	entryFormat = 2
-
-	firstFormat = 1
-	firstHead   = 1 + 1 + 8
-	versionSize = xgcm.NonceSize + xgcm.KeySize + xgcm.Overhead
-)
+const entryFormat = 2
 
 func (e *entry) encode() []byte { return append([]byte{entryFormat}, marshal(e)...) }
 
@@ -99,16 +91,4 @@ func decodeEntry(n store.Name) (*entry, error) {
 		e.Version = e.number(len(e.Versions) - 1)
 	}
 	return e, nil
-}
-
-func (e *entry) decodeFirst(b []byte) bool {
-	if len(b) < firstHead || (len(b)-firstHead)%versionSize != 0 {
-		return false
-	}
-	e.State, e.Deletion, e.RootKey = State(b[1]), store.Time(binary.BigEndian.Uint64(b[2:])), "cluster"
-	for b = b[firstHead:]; len(b) > 0; b = b[versionSize:] {
-		e.Versions = append(e.Versions, b[:versionSize:versionSize])
-	}
-	e.Rotations = make([]Rotation, max(len(e.Versions)-1, 0))
-	return true
 }

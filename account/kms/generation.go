@@ -12,8 +12,7 @@ import (
 // versionsPerEra is how far apart the key versions of two generations begin.
 const versionsPerEra = 1_000_000
 
-// Generation returns the generation of the cluster's metadata, or 0 while the cluster version is
-// below 4. A nil Generation is always 0.
+// Generation returns the generation of the cluster's metadata. A nil Generation is always 0.
 type Generation func() store.Era
 
 // Of returns the generation in which a registry entry was read, given the entry's gen. A recovery

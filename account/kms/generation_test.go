@@ -31,7 +31,7 @@ func TestALostVersionIsNotIssuedAgain(t *testing.T) {
 
 	now, err := st.ReadName(ctx, store.NameKey, id)
 	require.NoError(t, err)
-	require.NotContains(t, string(now.Attrs), "Numbers", "release 0.2.0 must be able to change the entry")
+	require.NotContains(t, string(now.Attrs), "Numbers", "versions without a gap need no list")
 	now.Attrs = before.Attrs
 	_, err = st.UpdateName(ctx, now)
 	require.NoError(t, err)

@@ -7,7 +7,6 @@ import (
 
 	"github.com/cairn-storage/cairn/account/monitor/metric"
 	"github.com/cairn-storage/cairn/internal/schedule"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -18,7 +17,7 @@ type measurement struct {
 	points   []metric.Point
 	current  bool           // the resource has not changed since
 	reported time.Time      // the last span that got the points
-	repeat   *metric.Repeat // of those points; nil below cluster version 4
+	repeat   *metric.Repeat // of those points; nil before the first
 }
 
 // repeats reports whether the stored points stand for the rest of their day.
@@ -87,9 +86,6 @@ func (s *Service) measure(ctx context.Context, v *Survey, m measurement) (measur
 		}
 		m.current = !volatile
 	}
-	if !s.canRepeat(ctx) {
-		return m, nil
-	}
 	m.repeat = &metric.Repeat{}
 	if m.current {
 		m.repeat.Every = v.Every
@@ -101,13 +97,6 @@ func (s *Service) queue(m measurement) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.measured = append(s.measured, m)
-}
-
-// canRepeat reports whether all nodes are known to read a [metric.Repeat]. Once this node has seen
-// the version, that needs no call.
-func (s *Service) canRepeat(ctx context.Context) bool {
-	require := s.cfg.IAM.Require
-	return require == nil || require(ctx, "repeat data points", version.V4) == nil
 }
 
 // takeMeasured returns the queued points as reports.

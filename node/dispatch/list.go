@@ -23,12 +23,10 @@ func (d *Dispatcher) ListJobs(ctx context.Context) (list store.JobList, _ error)
 	replies := make([]*pb.DispatchListReply, len(nodes))
 	var calls sync.WaitGroup
 	for i, n := range nodes {
-		if d.dispatches(n) {
-			// A node that fails is listed as silent.
-			calls.Go(func() {
-				replies[i], _ = rpc.DispatchList.Call(bounded, d.fabric, placement.NodeID(n.Id), &pb.DispatchList{})
-			})
-		}
+		// A node that fails is listed as silent.
+		calls.Go(func() {
+			replies[i], _ = rpc.DispatchList.Call(bounded, d.fabric, placement.NodeID(n.Id), &pb.DispatchList{})
+		})
 	}
 	calls.Wait()
 	for i, reply := range replies {

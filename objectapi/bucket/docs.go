@@ -38,7 +38,7 @@ const (
 	FieldReplication  Field = 24
 	FieldNotified     Field = 25 // there may be rows of events
 	FieldUnreplicated Field = 26 // its replication was deleted, and has left work to be wound up
-	FieldMigration    Field = 27 // the store that it was migrated from; needs cluster version 4
+	FieldMigration    Field = 27 // the store that it was migrated from
 
 	fields = 28
 )

@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -117,10 +116,9 @@ func (b *Bucket) size(docs *Docs) (n int) {
 	return n
 }
 
-// encode returns the attributes of the generation behind b, and stores its large documents. Until the cluster
-// version has those rows, they stay in the attributes.
+// encode returns the attributes of the generation behind b, and stores its large documents.
 func (r *Registry) encode(ctx context.Context, b *Bucket, docs *Docs) ([]byte, error) {
-	attrs, rows := []byte{docsFormat}, r.rows
+	attrs := []byte{docsFormat}
 	for i, doc := range docs {
 		f, flag := Field(i), byte(0)
 		switch {
@@ -128,14 +126,12 @@ func (r *Registry) encode(ctx context.Context, b *Bucket, docs *Docs) ([]byte, e
 			continue
 		case b.keeps(docs, f):
 			flag = storedFlag
-		case len(doc) > maxInline && rows != nil && slices.Contains(storable, f):
-			if err := rows.PutSetting(ctx, b.NS(), b.Gen, b.stored[f].id(f), doc); err == nil {
-				doc, flag = refOf(doc), storedFlag
-			} else if store.ReasonOf(err) == version.Reason {
-				rows = nil
-			} else {
+		case len(doc) > maxInline && r.rows != nil && slices.Contains(storable, f):
+			err := r.rows.PutSetting(ctx, b.NS(), b.Gen, b.stored[f].id(f), doc)
+			if err != nil {
 				return nil, err
 			}
+			doc, flag = refOf(doc), storedFlag
 		}
 		attrs = appendBytes(append(attrs, byte(f)|flag), doc)
 	}

@@ -9,7 +9,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
@@ -85,12 +84,15 @@ func TestADocumentOutlivesARivalUntilItIsDecided(t *testing.T) {
 	require.Equal(t, large(1), b.Doc(FieldPolicy))
 }
 
-func TestLargeDocumentsStayInTheRegistryUntilTheUpgradeIsFinalized(t *testing.T) {
+func TestALargeDocumentInTheRegistryMovesOutWithTheNextChange(t *testing.T) {
 	s := memstore.New(machine.New())
-	old := &memstore.Faulty{Store: s, BeforeDo: func(context.Context, []byte, []byte) error {
-		return version.NotFinalized("command", version.V3, version.Baseline)
-	}}
-	b, err := set(NewRegistry(old), create(t, s), FieldLifecycle, large(1))
+	n, err := s.ReadName(t.Context(), store.NameBucket, create(t, s).Name)
+	require.NoError(t, err)
+	docs := Docs{FieldLifecycle: large(1)}
+	n.Attrs = docs.Encode()
+	n, err = s.UpdateName(t.Context(), n)
+	require.NoError(t, err)
+	b, err := Open(n)
 	require.NoError(t, err)
 	require.Greater(t, entryBytes(t, s, b), 100<<10)
 

@@ -101,9 +101,6 @@ func (a Algorithm) Size() int {
 // IsCRC reports whether checksums of parts combine to that of the whole.
 func (a Algorithm) IsCRC() bool { return a >= CRC32 && a <= CRC64NVME }
 
-// NeedsV4 reports whether nodes before cluster version 4 do not know the algorithm.
-func (a Algorithm) NeedsV4() bool { return a > SHA256 }
-
 // New returns a hash whose Sum is the checksum, big-endian for CRCs and xxHash. It panics
 // for an algorithm that is none of the constants.
 func (a Algorithm) New() hash.Hash {

@@ -45,7 +45,7 @@ func TestVectorsOfVersion4(t *testing.T) {
 		back, ok := a.Decode(Encode(a.Sum(nil)))
 		require.True(t, ok)
 		require.Equal(t, a.Sum(nil), back)
-		require.True(t, a.NeedsV4() && Composite.Allows(a) && !FullObject.Allows(a), a)
+		require.True(t, Composite.Allows(a) && !FullObject.Allows(a), a)
 	}
 }
 

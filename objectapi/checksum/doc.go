@@ -1,7 +1,7 @@
 // Package checksum computes and combines the checksums of S3 objects.
 //
-// The algorithms are CRC32, CRC32C, CRC64NVME, SHA1 and SHA256, and from cluster
-// version 4 on also SHA512, MD5, XXHASH64, XXHASH3 and XXHASH128. An
+// The algorithms are CRC32, CRC32C, CRC64NVME, SHA1, SHA256,
+// SHA512, MD5, XXHASH64, XXHASH3 and XXHASH128. An
 // object made of parts has a checksum of one of two types: COMPOSITE, the
 // algorithm applied to the concatenated checksums of the parts and written with
 // "-N" behind it, or FULL_OBJECT, the checksum of all its bytes, which for the

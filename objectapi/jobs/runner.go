@@ -40,8 +40,6 @@ const (
 	contendEvery = time.Second
 	// releaseTime is what giving up a turn may take; else it runs out.
 	releaseTime = 2 * time.Second
-	// idleDue is the due time that is stored for an idle job. Release 0.2.0 is not woken by changes.
-	idleDue = 30 * time.Second
 	// farOff is later than a job is usually due. Such a date may be from before a rewind of
 	// group time, so a runner runs the job once to have it chosen anew.
 	farOff = 25 * time.Hour
@@ -153,7 +151,7 @@ func (t *Turn) hold(ctx context.Context, j *Job, b *bucket.Bucket) (schedule.Nex
 	case err != nil || ctx.Err() != nil:
 		again = 0
 	case again == Idle:
-		again = idleDue
+		again = 0 // whatever wakes the job runs it
 		next = schedule.Idle
 	}
 	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTime)

@@ -16,10 +16,7 @@ import (
 )
 
 const (
-	// remindersEvery is how often reminders are read while there are any. After a rollback to
-	// release 0.2.0, only this due time finds a new one.
-	remindersEvery = time.Hour
-	// remindersAtOnce is how many are seen to at a time.
+	// remindersAtOnce is how many reminders are seen to at a time.
 	remindersAtOnce = 32
 	// restShare is how many times longer than reading the reminders took the job then rests,
 	// so that a flood of restores, each of which wakes it, does not keep it reading.
@@ -90,7 +87,7 @@ func (w *Worker) runRestores(ctx context.Context, b *bucket.Bucket, turn *jobs.T
 	if next == 0 {
 		return jobs.Idle, failed
 	}
-	return min(next.Std().Sub(turn.Now()), remindersEvery), failed
+	return next.Std().Sub(turn.Now()), failed
 }
 
 // remind sees to the reminders that are due at now, and notes in each when it is due again.

@@ -5,23 +5,11 @@ import (
 	"cmp"
 	"context"
 
-	cluster "github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 )
 
 // countPage is about how many rows one command adds to a tally.
 const countPage = 2000
-
-// Requires implements [version.Gated].
-func (*Machine) Requires(cmd []byte) cluster.Cluster {
-	switch op, err := newDecoder(cmd).opcode(); {
-	case err == nil && op == opKeepNull:
-		return cluster.V4
-	case err == nil && op >= opCount && op <= opPutSetting:
-		return cluster.V3
-	}
-	return 0
-}
 
 // Count returns the tally of a bucket, at the cost of one query for each range. The first call makes
 // the bucket keep a tally. While that is partial, each call counts a further page of each range.

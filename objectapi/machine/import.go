@@ -11,8 +11,8 @@ import (
 // imported version. The other store may have a newer version by then, which it must not hide.
 const ExpiredSource = "-"
 
-// RestoredSource is the [Import.Source] of a version from an off-site backup, which needs cluster
-// version 4. Its parts may have any size, because they may have been appended.
+// RestoredSource is the [Import.Source] of a version from an off-site backup.
+// Its parts may have any size, because they may have been appended.
 const RestoredSource = "\x00restored"
 
 // Import describes a version in another store. A command with one in its [Cause] belongs to a

@@ -4,7 +4,7 @@ import "github.com/cairn-storage/cairn/store"
 
 // KeepNull is a condition of a command: while versioning is suspended, the object or marker that it adds
 // must not destroy the key's null version, unless that is a marker. Otherwise the error is
-// [store.KindInvalid], [ReasonState]. It needs cluster version 4.
+// [store.KindInvalid], [ReasonState].
 //
 // Format 1, before an envelope: u8 opKeepNull | 12 B version.
 type KeepNull struct {

@@ -5,7 +5,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	cluster "github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -50,9 +49,8 @@ func TestKeepNull(t *testing.T) {
 	}
 }
 
-func TestKeepNullNeedsVersion4(t *testing.T) {
+func TestKeepNullFormat(t *testing.T) {
 	e := newEncoder()
 	e.keepNull(&KeepNull{Except: VersionID{0: 7}})
 	require.Equal(t, []byte{formatV1, 53, 7, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0}, e.b)
-	require.Equal(t, cluster.V4, New().Requires(e.b))
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	cluster "github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -94,12 +93,6 @@ func TestSealEndsTheTally(t *testing.T) {
 	got, err := decodeTallyReply(e.s.Ask(ctx, e.ns, nil, []byte{formatV1, byte(askTally)}))
 	require.NoError(t, err)
 	require.Equal(t, Tally{Partial: true}, got.Tally)
-}
-
-func TestOnlyCountingNeedsTheNewClusterVersion(t *testing.T) {
-	require.Equal(t, cluster.V3, New().Requires([]byte{formatV1, byte(opCount)}))
-	require.Zero(t, New().Requires(newCommand(opPut, testKey).b))
-	require.Zero(t, New().Requires(nil))
 }
 
 // queriesOnly fails all commands.

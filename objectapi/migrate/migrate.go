@@ -61,7 +61,6 @@ type Migration struct {
 	otherSource    bool
 	firstHost      string
 	neighbors      []Neighbor
-	noRecords      bool // the cluster cannot keep any yet
 	streams        *semaphore.Weighted
 	failuresInARow atomic.Int64
 	firstRetry     time.Duration

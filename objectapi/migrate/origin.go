@@ -129,9 +129,6 @@ func (b *bucket) identify(ctx context.Context, created string) error {
 	}
 	b.unrecorded = earlier.Bucket == "" && c.imported > 0
 	advice := fmt.Sprintf("copy this one under another name with --rename %s=NAME, or give --adopt %[1]s if it is the same bucket", b.name)
-	if b.noRecords {
-		advice += "; runs remember either only after `cairn upgrade finalize`"
-	}
 	switch {
 	case b.adopted:
 	case c.imported == 0 && c.native > 0 && (!sameAddress || created != earlier.Created): // the source's policy and lifecycle rules would apply to them

@@ -20,18 +20,9 @@ func recordRequest(method, bucket string) s3client.Request {
 	return s3client.Request{Method: method, Bucket: bucket, Query: query(wire.RecordQuery), Header: http.Header{wire.ImportHeader: {"record"}}}
 }
 
-// lacksRecords reports whether err is that of a cluster before version 4, or of a node of 0.2.0.
-func lacksRecords(err error) bool {
-	return s3client.Status(err) == http.StatusNotImplemented || s3client.Code(err) == "InvalidRequest"
-}
-
 // readRecord returns the record of one of the cluster's buckets. It has no Bucket if there is none.
 func (m *Migration) readRecord(ctx context.Context, name string) (r wire.Record, err error) {
 	doc, err := m.read(ctx, m.To, recordRequest(http.MethodGet, name))
-	if lacksRecords(err) {
-		m.noRecords = true
-		return r, nil
-	}
 	if err == nil && len(doc) > 0 {
 		err = xml.Unmarshal(doc, &r)
 	}
@@ -55,7 +46,7 @@ func superseded(err error) bool {
 	return ok && e.Message == wire.Superseded
 }
 
-// saveRecord stores the record. A cluster that cannot keep one has each run look at the versions instead.
+// saveRecord stores the record.
 func (b *bucket) saveRecord(ctx context.Context) (err error) {
 	r := recordRequest(http.MethodPut, b.target)
 	r.Document, err = s3xml.Marshal(wire.RecordRoot, b.record)
@@ -63,7 +54,7 @@ func (b *bucket) saveRecord(ctx context.Context) (err error) {
 		return permanent{err}
 	}
 	err = b.write(ctx, r)
-	if err != nil && !lacksRecords(err) {
+	if err != nil {
 		return fmt.Errorf("record the bucket's source: %w", err)
 	}
 	return nil

@@ -33,8 +33,6 @@ func (s sketch) answer(r *http.Request) (int, string) {
 	case r.Method == http.MethodPut:
 		doc, _ := io.ReadAll(r.Body)
 		s[name] = sketchedBucket{b.created, string(doc)}
-	case q.Has(wire.RecordQuery) && b.record == "":
-		return 501, "<Error><Code>NotImplemented</Code></Error>"
 	case q.Has(wire.RecordQuery):
 		return 200, b.record
 	case q.Has("versions") || q.Has("list-type"):
@@ -109,11 +107,6 @@ func TestANeighborMustBeDeniedTheNewBuckets(t *testing.T) {
 	for range 2 {
 		require.Equal(t, []Neighbor{{"one", []string{"b"}}}, c.migrate(t, "a@2 b@3", Config{Host: "two"}).Neighbors())
 	}
-}
-
-func TestARefusalSaysThatRecordsNeedAFinalizedUpgrade(t *testing.T) {
-	m := sketch{"a": {created: "1"}}.migrate(t, "a@2", Config{Host: "h"})
-	require.ErrorContains(t, m.buckets[0].refused, "cairn upgrade finalize")
 }
 
 func TestNamingABucketDoesNotProveAStore(t *testing.T) {

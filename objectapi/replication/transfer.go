@@ -31,8 +31,6 @@ type transfer struct {
 	v    *machine.Record
 	// carried are the revisions of the attributes that went with the data. The others follow it.
 	carried machine.Revisions
-	// unknownChecksum is set once the destination has rejected the version's checksum algorithm.
-	unknownChecksum bool
 }
 
 // send sends the version if data is set, and then those attributes that the destination may lack.
@@ -56,10 +54,6 @@ func (t *transfer) send(ctx context.Context, data bool) error {
 	fresh := false
 	if data {
 		err := t.sendData(ctx)
-		if t.to.cairn && t.v.Checksum.Algorithm.NeedsV4() && rejectsAlgorithm(err) {
-			t.unknownChecksum = true
-			err = t.sendData(ctx)
-		}
 		if fresh = err == nil; !fresh && !(t.to.cairn && s3client.Status(err) == http.StatusPreconditionFailed) {
 			return judge("DstPutObjectNotPermitted", err)
 		}
@@ -137,12 +131,7 @@ func (t *transfer) vouch(h http.Header, md5 []byte, alg checksum.Algorithm, sum 
 }
 
 func (t *transfer) sendsChecksum(alg checksum.Algorithm) bool {
-	return t.to.cairn && alg != checksum.None && !t.unknownChecksum
-}
-
-// rejectsAlgorithm reports whether err is how a cluster before version 4 rejects a newer checksum.
-func rejectsAlgorithm(err error) bool {
-	return s3client.Status(err) == http.StatusNotImplemented || s3client.Code(err) == "InvalidRequest"
+	return t.to.cairn && alg != checksum.None
 }
 
 // stream sends a request with n bytes of the version as its body.

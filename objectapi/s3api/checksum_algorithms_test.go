@@ -1,29 +1,13 @@
 package s3api
 
 import (
-	"context"
 	"fmt"
-	"net/http"
-	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/objectapi/checksum"
 )
-
-// atVersion3 keeps the peer's cluster at version 3 until finalize is called.
-func (s *peer) atVersion3() (finalize func()) {
-	var finalized atomic.Bool
-	s.cfg.IAM.Require = func(_ context.Context, op string, need version.Cluster) error {
-		if finalized.Load() || need <= version.V3 {
-			return nil
-		}
-		return version.NotFinalized(op, need, version.V3)
-	}
-	return func() { finalized.Store(true) }
-}
 
 func TestEveryChecksumAlgorithm(t *testing.T) {
 	s := newPeer(t)
@@ -52,25 +36,4 @@ func TestEveryChecksumAlgorithm(t *testing.T) {
 			h.Get("ETag"), a.Element(), sum))
 		require.Equal(t, checksum.EncodeComposite(a.Sum(a.Sum([]byte("data"))), 1), stored("/bkt/parts", a))
 	}
-}
-
-func TestNewChecksumsNeedVersion4(t *testing.T) {
-	s := newPeer(t)
-	finalize := s.atVersion3()
-	s.bucket("bkt")
-	s.must(put, "/bkt/k", "data")
-	statuses := func() (all []int) {
-		for _, r := range [][]string{
-			{put, "/bkt/new", "data", checksum.XXHASH3.Header(), checksum.Encode(checksum.XXHASH3.Sum([]byte("data")))},
-			{put, "/bkt/copy", "", "X-Amz-Copy-Source", "/bkt/k", "X-Amz-Checksum-Algorithm", "SHA512"},
-			{post, "/bkt/parts?uploads", "", "X-Amz-Checksum-Algorithm", "MD5"},
-		} {
-			resp, _ := s.try(r[0], r[1], r[2], r[3:]...)
-			all = append(all, resp.StatusCode)
-		}
-		return all
-	}
-	require.Equal(t, []int{http.StatusNotImplemented, http.StatusNotImplemented, http.StatusNotImplemented}, statuses())
-	finalize()
-	require.Equal(t, []int{http.StatusOK, http.StatusOK, http.StatusOK}, statuses())
 }

@@ -100,16 +100,6 @@ func unknownAlgorithm() error {
 		"[CRC32, CRC32C, CRC64NVME, MD5, SHA1, SHA256, SHA512, XXHASH128, XXHASH3, XXHASH64]")
 }
 
-// requireAlgorithms rejects an algorithm that not every node of the cluster can read yet.
-func (q *request) requireAlgorithms(algs ...checksum.Algorithm) error {
-	for _, a := range algs {
-		if a.NeedsV4() {
-			return q.requireV4("The checksum " + a.String())
-		}
-	}
-	return nil
-}
-
 func tooManyChecksums() error {
 	return invalidRequest("Expecting a single x-amz-checksum- header. Multiple checksum Types are not allowed.")
 }

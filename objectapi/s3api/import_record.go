@@ -62,7 +62,7 @@ func (q *request) checkRecordRequest() error {
 	if q.header(wire.ImportHeader) == "" {
 		return invalidRequest("Only `cairn migrate` can read or write the record of a migration.")
 	}
-	return q.requireV4("Recording the source of a bucket")
+	return nil
 }
 
 // waivesPolicy reports whether the request is a migration's that names the bucket's policy in

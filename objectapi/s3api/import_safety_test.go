@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/objectapi/migrate"
 	"github.com/cairn-storage/cairn/objectapi/migrate/wire"
 )
@@ -69,13 +70,25 @@ func TestMigrationRefusesAnotherSource(t *testing.T) {
 	}
 }
 
+// dropMigrationRecords leaves buckets as the runs of release 0.2.0 did.
+func (s *peer) dropMigrationRecords(names ...string) {
+	for _, name := range names {
+		b, err := s.gateway.buckets.Read(s.t.Context(), name)
+		require.NoError(s.t, err)
+		_, err = s.gateway.buckets.Update(s.t.Context(), b, func(_ *bucket.Bucket, docs *bucket.Docs) error {
+			docs[bucket.FieldMigration] = nil
+			return nil
+		})
+		require.NoError(s.t, err)
+	}
+}
+
 func TestMigrationAdoptsABucketOnlyWithTheSameVersions(t *testing.T) {
 	m := newMigration(t)
-	finalize := m.new.atVersion3()
 	m.old.fill("same", "a", "b")
 	m.old.fill("differs", "a", "b", "c")
 	require.Equal(t, [3]int64{5, 0, 0}, m.run())
-	finalize()
+	m.new.dropMigrationRecords("same", "differs")
 	m.old.must(http.MethodDelete, "/differs/a", "")
 	m.old.must(put, "/differs/b", "another")
 	m.old.must(put, "/differs/d", "new")

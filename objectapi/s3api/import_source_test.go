@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/cairn-storage/cairn/objectapi/migrate/wire"
 )
 
 func replaceResponse(resp *http.Response, status int, doc string) {
@@ -225,13 +227,18 @@ func TestMigrationCannotUndoALaterRun(t *testing.T) {
 
 func TestMigrationUploadInFlightCannotUndoALaterRun(t *testing.T) {
 	m := newMigration(t)
-	m.new.atVersion3() // without claims, as for an upload that was admitted before one
 	m.old.fill("bkt", "k")
 	m.before("/bkt/k", func() {
 		m.old.must(put, "/bkt/k", "newer")
 		(&migration{old: m.old, new: m.new}).run()
 	})
-	m.run()
+	intercept := m.cluster
+	m.cluster = func(r *http.Request) error {
+		r.Header.Del(wire.RunHeader) // as for an upload that was admitted before the later claim
+		return intercept(r)
+	}
+	_, err := m.try(t.Context())
+	require.ErrorContains(t, err, "another run")
 	require.Equal(t, []string{"conflict:bkt/k"}, m.omissions())
 	m.requireSame("bkt")
 }

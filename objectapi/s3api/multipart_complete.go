@@ -73,9 +73,6 @@ func (q *request) completion() (*machine.Complete, error) {
 	if in.Checksum, err = objectChecksum(q.r.Header); err != nil {
 		return nil, err
 	}
-	if err := q.requireAlgorithms(in.Checksum.Algorithm); err != nil {
-		return nil, err
-	}
 	if v := q.header("X-Amz-Mp-Object-Size"); v != "" {
 		n, err := strconv.ParseInt(v, 10, 64)
 		if err != nil || n < 0 {

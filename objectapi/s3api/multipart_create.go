@@ -69,7 +69,7 @@ func (q *request) uploadChecksum() (checksum.Algorithm, checksum.Type, error) {
 	if !typ.Allows(alg) {
 		return 0, 0, invalidRequest("The %s checksum type cannot be used with the %s checksum algorithm.", typ, alg)
 	}
-	return alg, typ, q.requireAlgorithms(alg)
+	return alg, typ, nil
 }
 
 // uploadID reads the uploadId parameter.

@@ -235,7 +235,7 @@ func TestChecksums(t *testing.T) {
 	for _, n := range []int{3, 100_000} {
 		body := pattern(n)
 		for _, a := range checksum.All {
-			if a.NeedsV4() { // the SDK does not compute all of them; see TestEveryChecksumAlgorithm
+			if a > checksum.SHA256 { // the SDK does not compute all of them; see TestEveryChecksumAlgorithm
 				continue
 			}
 			out, err := c.PutObject(t.Context(), &s3.PutObjectInput{Bucket: &b, Key: aws.String("k"), Body: bytes.NewReader(body), ChecksumAlgorithm: types.ChecksumAlgorithm(a.String())})

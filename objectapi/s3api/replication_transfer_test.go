@@ -32,15 +32,17 @@ func TestReplicationRepeatsAResponseThatBreaksOff(t *testing.T) {
 	require.Equal(t, "data", string(far.get("dst", "k")))
 }
 
-func TestANewChecksumDoesNotStopReplicationToAnOlderCluster(t *testing.T) {
+func TestAReplicaKeepsItsChecksum(t *testing.T) {
 	s, far := newPeer(t), newPeer(t)
-	far.atVersion3()
 	s.versioned("src")
 	far.versioned("dst")
 	s.connect("far", far, nil)
 	s.replicate("src", toBucket(toFar))
-	version := s.write("/src/k", "data", checksum.SHA512.Header(), checksum.Encode(checksum.SHA512.Sum([]byte("data"))))
+	sum := checksum.Encode(checksum.SHA512.Sum([]byte("data")))
+	version := s.write("/src/k", "data", checksum.SHA512.Header(), sum)
 	s.drained("src")
 	require.Equal(t, "COMPLETED", s.statusOf(version))
 	require.Equal(t, "data", string(far.get("dst", "k")))
+	h, _ := far.must(head, "/dst/k", "", "X-Amz-Checksum-Mode", "ENABLED")
+	require.Equal(t, sum, h.Get(checksum.SHA512.Header()))
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"sync"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/objectapi/s3err"
 	"github.com/cairn-storage/cairn/objectapi/sse"
@@ -14,7 +13,7 @@ import (
 // Safeguards are conditions for which S3 has no headers. A caller in this process passes them in the
 // context of its requests. They can only make a request fail.
 type Safeguards struct {
-	KeepNull *machine.KeepNull // ignored below cluster version 4
+	KeepNull *machine.KeepNull
 	Pin      *Pin
 }
 
@@ -29,19 +28,6 @@ func WithSafeguards(ctx context.Context, s Safeguards) context.Context {
 func SafeguardsOf(ctx context.Context) Safeguards {
 	s, _ := ctx.Value(safeguardsKey{}).(Safeguards)
 	return s
-}
-
-func (q *request) readSafeguards() error {
-	q.safeguards = SafeguardsOf(q.ctx())
-	if q.safeguards.KeepNull == nil || q.g.iam.Require == nil {
-		return nil
-	}
-	err := q.g.iam.Require(q.ctx(), "keep the version null", version.V4)
-	if store.ReasonOf(err) == version.Reason {
-		q.safeguards.KeepNull = nil
-		return nil
-	}
-	return err
 }
 
 // Pin ties requests to an object as the first of them reads it. Once a client has replaced the object

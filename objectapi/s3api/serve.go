@@ -83,7 +83,8 @@ func (q *request) run() error {
 		}
 		defer q.g.strangers.Add(-1)
 	}
-	for _, check := range []func() error{q.checkEndpoint, q.readOrigin, q.readImport, q.readSafeguards, q.authorize, q.checkMigrationRun, q.chargePublic} {
+	q.safeguards = SafeguardsOf(q.ctx())
+	for _, check := range []func() error{q.checkEndpoint, q.readOrigin, q.readImport, q.authorize, q.checkMigrationRun, q.chargePublic} {
 		if err := check(); err != nil {
 			return q.fail(err)
 		}

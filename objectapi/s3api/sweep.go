@@ -16,7 +16,7 @@ const sweepDelay = 5 * time.Minute
 // objects, and ends renames.
 func (g *Gateway) sweepJob() schedule.Job {
 	return schedule.Job{
-		JobSpec: store.JobSpec{Name: "bucket-sweep", Of: store.NameBucket, Watches: machine.SweepCols, Lazy: true},
+		JobSpec: store.JobSpec{Name: "bucket-sweep", Of: store.NameBucket, Watches: machine.SweepCols},
 		Wants:   func(n store.Name) bool { return n.State == store.NameActive },
 		Delay:   sweepDelay,
 		AtOnce:  2,

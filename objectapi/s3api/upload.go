@@ -64,9 +64,6 @@ type placedRun struct {
 // way. Without an error the result is complete; otherwise blobs that were placed
 // are orphans, which the engine collects.
 func (q *request) storeBody(body io.Reader, size int64, class store.Class, algs []checksum.Algorithm) (*stored, error) {
-	if err := q.requireAlgorithms(algs...); err != nil {
-		return nil, err
-	}
 	body, err := q.withinQuota(body, size)
 	if err != nil {
 		return nil, err

@@ -32,7 +32,7 @@ func TestALostVersionIsNotIssuedAgain(t *testing.T) {
 	kept := []Object{must(k.Generate(ctx, newBucket(t, mem, bucket.Docs{}), "x", choices[0]))}
 	before := must(mem.ReadName(ctx, store.NameBucket, "b"))
 	b := must(k.Rotate(ctx, k.now(t)))
-	require.EqualValues(t, keyringFormat, b.Doc(bucket.FieldKeys)[0], "release 0.2.0 must read it")
+	require.EqualValues(t, keyringFormat, b.Doc(bucket.FieldKeys)[0], "versions without a gap need no list")
 	lost := must(k.Generate(ctx, b, "x", choices[0]))
 
 	k = recovered(t, mem, before)

@@ -21,7 +21,7 @@ import (
 // Format 1: u8 format | uvarint erased | uvarint rewrapped | for each version from erased+1
 // on: the name of the root key, the wrapped key, both with uvarint lengths.
 //
-// Format 2 is written only if the numbers have a gap, which needs cluster version 4. Each
+// Format 2 is written only if the numbers have a gap. Each
 // version begins with its number as a uvarint.
 type keyring struct {
 	erased    uint32 // versions up to this one are gone

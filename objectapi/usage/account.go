@@ -7,7 +7,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/store"
@@ -49,7 +48,8 @@ func (a *Accounts) Counted(ctx context.Context, owner string) (all Count, partia
 	g.SetLimit(bucketsAtOnce)
 	for i, ns := range spaces {
 		g.Go(func() (err error) {
-			if tallies[i], err = a.Objects.Count(ctx, ns); cannotCount(err) {
+			tallies[i], err = a.Objects.Count(ctx, ns)
+			if store.NoQuorum(err) { // the bucket may be readable, but cannot start a tally
 				tallies[i], err = a.scan(ctx, ns)
 			}
 			if store.Is(err, store.KindNotFound) { // it was deleted
@@ -66,12 +66,6 @@ func (a *Accounts) Counted(ctx context.Context, owner string) (all Count, partia
 		partial = partial || t.Partial
 	}
 	return all, partial, nil
-}
-
-// cannotCount reports whether a bucket can be read but cannot start a tally: the cluster is not
-// upgraded yet, or accepts no writes.
-func cannotCount(err error) bool {
-	return store.Is(err, store.KindUnknownFormat) || store.ReasonOf(err) == version.Reason || store.NoQuorum(err)
 }
 
 // scan reads all rows of a bucket.

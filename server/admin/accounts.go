@@ -9,7 +9,6 @@ import (
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/blockapi/catalog"
 	block "github.com/cairn-storage/cairn/blockapi/machine"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/objectapi/usage"
@@ -43,15 +42,6 @@ func (h accountHandler) changeQuota(r *http.Request) (any, error) {
 	q := old.(iam.Quota)
 	if err := readBody(r, &q); err != nil {
 		return nil, err
-	}
-	if max(q.Buckets, q.Users, q.AccessKeys, q.KMSKeys, q.SettingsBytes) != 0 { // older nodes would drop them
-		n, err := h.nodes.firstReady()
-		if err == nil {
-			err = n.Root().Require(r.Context(), "set a quota of buckets, users, keys or settings", version.V3)
-		}
-		if err != nil {
-			return nil, err
-		}
 	}
 	a, err := h.users.Find(r.Context(), r.PathValue("name"))
 	if err != nil {

@@ -127,7 +127,7 @@ func showTrace(v *visit) (*ui.Page, error) {
 	}
 	page := v.activityPage(ui.Card{Body: []any{
 		ui.Filter("Filter", filled(line("match", "Part of an operation or key", ""), q.Match), toggle("errors", "Only failures", "", q.ErrorsOnly)),
-		when(len(trace.Silent) > 0, ui.Note(ui.Warning, "No requests from "+strings.Join(trace.Silent, ", ")+": down, or of an earlier release.")),
+		when(len(trace.Silent) > 0, ui.Note(ui.Warning, "No requests from "+strings.Join(trace.Silent, ", ")+": no response.")),
 		table, ui.Command(sh("cairn trace", flag("--match", q.Match), flag("--errors", q.ErrorsOnly))),
 	}})
 	page.Refresh = time.Second

@@ -1,7 +1,6 @@
 package console
 
 import (
-	"context"
 	"encoding/base64"
 	"io"
 	"log/slog"
@@ -18,7 +17,6 @@ import (
 
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/iam/policy"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/objectapi/s3api"
 	"github.com/cairn-storage/cairn/objectapi/sse"
@@ -168,16 +166,6 @@ func TestMoveKeepsAChangedSource(t *testing.T) {
 			})
 		}
 	}
-}
-
-func TestCopiesWorkBeforeAnUpgradeIsFinalized(t *testing.T) {
-	x := newRace(t)
-	x.iam.Require = func(_ context.Context, op string, need version.Cluster) error {
-		return version.NotFinalized(op, need, version.V3)
-	}
-	x.put("here", "content")
-	require.NoError(t, x.relocate(true, "stop"))
-	require.Equal(t, "content", x.null("there"))
 }
 
 func TestACopyInPartsNeedsToDecrypt(t *testing.T) {

@@ -9,9 +9,7 @@ import (
 	"github.com/cairn-storage/cairn/account/audit"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/internal/clustertime"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/server/console/ui"
-	"github.com/cairn-storage/cairn/store"
 )
 
 // signOutTime is how long a sign-out waits for a quorum.
@@ -32,11 +30,7 @@ func (c *Console) signOut(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, "/login", http.StatusSeeOther)
 		return
 	}
-	until := "until this node reaches a quorum"
-	if store.ReasonOf(err) == version.Reason {
-		until = "until the upgrade of the cluster is finalized, or until it expires if this node restarts first"
-	}
-	warning := ui.Note(ui.Warning, "This browser is signed out, but other nodes accept a copy of its session "+until+". If the session may have been copied, delete its access key.")
+	warning := ui.Note(ui.Warning, "This browser is signed out, but other nodes accept a copy of its session until this node reaches a quorum. If the session may have been copied, delete its access key.")
 	render(w, r, http.StatusOK, ui.Alone("Signed out", []any{warning, ui.P(link("Sign in", "/login"))}))
 }
 

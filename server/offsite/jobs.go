@@ -9,7 +9,6 @@ import (
 
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/internal/schedule"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/offsite/archive"
 	"github.com/cairn-storage/cairn/node/offsite/record"
 	"github.com/cairn-storage/cairn/store"
@@ -30,8 +29,6 @@ func (s *Service) job(name string, run func(context.Context, site, *record.Recor
 			switch {
 			case err != nil:
 				return schedule.Idle, err
-			case at.node.ClusterVersion() < version.V4:
-				return schedule.After(time.Minute, "the upgrade to be finalized"), nil
 			case at.cluster().CollectionHeld:
 				return schedule.After(time.Minute, "the restore to be accepted"), nil
 			}

@@ -14,7 +14,6 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/control"
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/internal/schedule"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/offsite/archive"
@@ -118,9 +117,6 @@ func (at site) state() (*record.Record, error) {
 }
 
 func (at site) update(ctx context.Context, change func(*record.Record) error) (*record.Record, error) {
-	if err := at.node.Root().Require(ctx, "use the off-site backup", version.V4); err != nil {
-		return nil, err
-	}
 	return record.Update(ctx, at.node.Root(), func(r *record.Record) error {
 		at.adopt(r)
 		return change(r)

@@ -44,7 +44,7 @@ type call struct {
 type ledger struct {
 	Counts map[store.NameKind]int `json:",omitempty"` // of its entities
 	Alias  string                 `json:",omitempty"`
-	// Deleted has the [tombstone] of each imported user that was deleted; from cluster version 4.
+	// Deleted has the [tombstone] of each imported user that was deleted.
 	Deleted []string `json:",omitempty"`
 }
 

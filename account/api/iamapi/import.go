@@ -245,9 +245,7 @@ func (m *importer) setUser(c *call, e *entity, u *admin.ImportedUser) error {
 		}
 		limits := iam.KeyRow{Inactive: k.Inactive, Expires: k.Expires, Policy: m.document(k.Policy)}
 		if own != nil {
-			if err := c.api.iam.SwitchKey(c.Context(), &own.KeyRow, k.Inactive); err != nil {
-				return err
-			}
+			c.api.iam.SwitchKey(&own.KeyRow, k.Inactive)
 			limits.Switches = own.Switches
 			m.newSecret = m.newSecret || !c.api.iam.HasSecret(k.ID, own.KeyRow, k.Secret)
 		}

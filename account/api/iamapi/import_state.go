@@ -26,7 +26,8 @@ func (m *importer) refill(c *call, e *entity, fill func(*call, *entity) error) (
 		return false, errEdited
 	}
 	changed = e.stored.ID == 0 || before != after || m.newSecret
-	return changed, c.api.iam.MarkImported(c.Context(), e.Entity, after)
+	e.Imported = after
+	return changed, nil
 }
 
 // digest covers the parts of an entity that an import sets, except for secrets.

@@ -161,9 +161,7 @@ func updateAccessKey(c *call, in *updateKeyInput) (*none, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := c.api.iam.SwitchKey(c.Context(), &k.KeyRow, in.Status == "Inactive"); err != nil {
-		return nil, err
-	}
+	c.api.iam.SwitchKey(&k.KeyRow, in.Status == "Inactive")
 	c.saveKey(k)
 	return nil, nil
 }

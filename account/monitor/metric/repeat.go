@@ -17,7 +17,6 @@ const repeatLag = 10 * time.Second
 
 // Repeat says that a level stands for later points too, so that an unchanged one is not written
 // again. It holds until the series' next point with a Repeat, and at most until [EndOfRepeats].
-// It needs cluster version 4.
 type Repeat struct {
 	Every time.Duration // whole minutes; 0: the point only ends an earlier repeat, and may have no samples
 }

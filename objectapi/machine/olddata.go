@@ -2,7 +2,8 @@ package machine
 
 import "github.com/cairn-storage/cairn/store"
 
-// Nobody sends these commands any more, but a log that was written before an upgrade has them.
+// Builds before the first release (d3c8829) sent these commands. The log of a cluster that began on
+// one may still have them, and replays them after a crash.
 
 // applyDeleteCurrent is a Delete with nothing but a condition.
 //
