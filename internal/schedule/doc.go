@@ -11,9 +11,11 @@
 // that the job watches, or the job never becomes idle.
 //
 // A scheduler never has two runs of one job for one resource, and cancels a run when the resource is
-// revoked. But a paused process may continue beside its successor, a second process tries a job that
-// keeps failing, and nodes of release 0.2.0 run jobs without an assignment. So the command that moves a
-// job's cursor must reject a worker that has been replaced. [Lease] keeps such a fence alive.
+// revoked. But a paused process may continue beside its successor, and a second process tries a job
+// that keeps failing. So the command that moves a job's cursor must reject a run that has been replaced:
+//
+//   - If all effects are conditional or may be repeated, the command requires the cursor that the run has read.
+//   - Otherwise the run stores its [Run.Token] beside the cursor, through a [Fence], and the command requires that.
 //
 // # Goroutines
 //

@@ -26,7 +26,7 @@ type Job struct {
 	AtOnce int
 	// Restart cancels a run when the resource's entry changes, so that it never uses old settings.
 	Restart bool
-	// Finish lets a run end by itself when its resource is revoked. It must hold a [Lease].
+	// Finish lets a run end by itself when its resource is revoked. It must hold a [Fence].
 	Finish bool
 	// Label names a resource for people; nil: by the name of its entry.
 	Label func(store.Name) string
@@ -39,6 +39,15 @@ func (j *Job) label(n store.Name) string {
 		return n.Name
 	}
 	return j.Label(n)
+}
+
+// run calls Run, and turns [ErrFenced] into a wait.
+func (j *Job) run(ctx context.Context, run *Run) (Next, error) {
+	next, err := j.Run(ctx, run)
+	if errors.Is(err, ErrFenced) {
+		return Leased(fencedWait), nil
+	}
+	return next, err
 }
 
 // Periodic returns a job of the cluster that calls f about once in each period.
@@ -56,6 +65,8 @@ func Periodic(name string, period time.Duration, f func(context.Context) error) 
 type Run struct {
 	// Resource is the entry of the registry. Its attributes must not be changed.
 	Resource store.Name
+	// Token is unique to the run; see [Fence].
+	Token Token
 	// Changed is false if only a due time has started the run.
 	Changed bool
 	// Woken receives when the resource's rows change during the run. Another run follows in any case.
@@ -105,6 +116,7 @@ func (n Next) Or(other Next) Next {
 // RunAll runs jobs once for all their resources, in order and without a scheduler. It continues after
 // errors and returns them all, with the earliest of the next runs.
 func RunAll(ctx context.Context, names store.Names, jobs ...Job) (first Next, failed error) {
+	tokens := newTokens()
 	for _, j := range jobs {
 		all, err := resources(ctx, names, j.Of)
 		failed = errors.Join(failed, err)
@@ -112,7 +124,7 @@ func RunAll(ctx context.Context, names store.Names, jobs ...Job) (first Next, fa
 			if !j.wants(n) {
 				continue
 			}
-			next, err := j.Run(ctx, &Run{Resource: n, Changed: true, IsIdle: func() bool { return false }})
+			next, err := j.run(ctx, &Run{Resource: n, Token: tokens.next(), Changed: true, IsIdle: func() bool { return false }})
 			first = first.Or(next)
 			failed = errors.Join(failed, err)
 		}

@@ -221,7 +221,7 @@ func (q *queue) startLocked(t *task) {
 	t.cancel = cancel
 	t.woken = make(chan struct{}, 1)
 	t.started = time.Now()
-	run := &Run{Resource: t.resource, Changed: t.changed, Woken: t.woken, IsIdle: func() bool { return q.isIdle(t) }}
+	run := &Run{Resource: t.resource, Token: q.s.NewToken(), Changed: t.changed, Woken: t.woken, IsIdle: func() bool { return q.isIdle(t) }}
 	if !t.replaced {
 		run.Memo = t.memo
 	}
@@ -232,7 +232,7 @@ func (q *queue) startLocked(t *task) {
 		defer cancel()
 		timer := time.AfterFunc(longRun, func() { q.noteLong(t) })
 		defer timer.Stop()
-		next, err := q.job.Run(ctx, run)
+		next, err := q.job.run(ctx, run)
 		if ctx.Err() != nil {
 			next = Again
 			err = nil

@@ -179,18 +179,6 @@ func TestAReassignedJobWaitsForItsCancelledRun(t *testing.T) {
 	})
 }
 
-func TestWorkEndsWithItsLease(t *testing.T) {
-	for kind, lasts := range map[store.ErrKind]time.Duration{store.KindConflict: 8 * time.Second, store.KindUnavailable: 30 * time.Second} {
-		synctest.Test(t, func(t *testing.T) {
-			began := time.Now()
-			l := Lease{Length: 30 * time.Second, Every: 8 * time.Second, Renew: func(context.Context) error { return &store.Error{Kind: kind} }}
-			err := l.Hold(t.Context(), func(ctx context.Context) error { return retry.Sleep(ctx, time.Hour) })
-			require.Equal(t, kind, store.KindOf(err))
-			require.Equal(t, lasts, time.Since(began))
-		})
-	}
-}
-
 func TestARunMayFinishAfterARevocation(t *testing.T) {
 	simulate(t, func(t *testing.T, e *env) {
 		e.add(Job{Finish: true}, func(ctx context.Context) (Next, error) { return Again, retry.Sleep(ctx, time.Minute) })

@@ -22,6 +22,7 @@ type Scheduler struct {
 	jobs    store.Jobs
 	now     func() time.Time
 	log     *slog.Logger
+	tokens  *tokens
 	started time.Time
 	life    context.Context
 	stop    context.CancelFunc
@@ -33,7 +34,7 @@ type Scheduler struct {
 
 // Start returns a scheduler without jobs. now is the clock by which they compute due times.
 func Start(jobs store.Jobs, now func() time.Time, log *slog.Logger) *Scheduler {
-	s := &Scheduler{jobs: jobs, now: now, log: log, started: time.Now()}
+	s := &Scheduler{jobs: jobs, now: now, log: log, tokens: newTokens(), started: time.Now()}
 	s.life, s.stop = context.WithCancel(context.Background())
 	offset := s.clockOffset()
 	s.running.Go(func() { s.watchClock(offset) })
@@ -53,6 +54,9 @@ func (s *Scheduler) Add(jobs ...Job) {
 		s.queues = append(s.queues, q)
 	}
 }
+
+// NewToken returns the token for a run that a user starts.
+func (s *Scheduler) NewToken() Token { return s.tokens.next() }
 
 // Serve adds jobs, and closes the scheduler when ctx ends.
 func (s *Scheduler) Serve(ctx context.Context, jobs ...Job) {

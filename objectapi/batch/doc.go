@@ -20,6 +20,6 @@
 // tasks, then their results under a name made of the slice's number, then one change that moves
 // cursor and counts. If it dies, another claims the job when the lease is over, and runs the
 // slice again. So every task runs at least once, and is counted and reported once. A change
-// carries the number of its claim and is refused after the next one, so a clock that is wrong
+// carries the token of its run and is refused after the next claim, so a clock that is wrong
 // costs repeated tasks and nothing else.
 package batch

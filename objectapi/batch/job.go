@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/schedule"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -67,9 +68,8 @@ type Job struct {
 	Cursor                   Cursor
 	Total, Succeeded, Failed int64
 
-	Claim   uint64    // counts the turns of workers
-	Claimed time.Time `json:",omitzero"` // when the last began
-	Lease   time.Time `json:",omitzero"` // until when it lasts; zero: it was ended in order
+	Claim schedule.Token // of the last turn
+	Lease time.Time      `json:",omitzero"` // until when that lasts; zero: it was ended in order
 }
 
 const rootFormat, roleFormat = 1, 2

@@ -8,14 +8,15 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/s3client"
+	"github.com/cairn-storage/cairn/internal/schedule"
 	"github.com/cairn-storage/cairn/store"
 )
 
-// turn is the work of one worker on one job, under one claim.
+// turn is the work of one worker on one job, under one token.
 type turn struct {
 	*Worker
 	creator, id string
-	claim       uint64
+	token       schedule.Token
 	resumed     bool // the turn before did not end in order, and may have left results
 
 	client s3client.Client // acts as the job's role, or as its creator
@@ -27,8 +28,8 @@ type turn struct {
 // change changes the job, unless it has been claimed since.
 func (t *turn) change(ctx context.Context, f func(*Job)) (*Job, error) {
 	return t.Jobs.update(ctx, t.creator, t.id, func(j *Job) error {
-		if j.Claim != t.claim {
-			return errClaimed
+		if j.Claim != t.token {
+			return schedule.ErrFenced
 		}
 		f(j)
 		return nil

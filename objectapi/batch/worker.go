@@ -3,7 +3,6 @@ package batch
 import (
 	"cmp"
 	"context"
-	"errors"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -21,9 +20,6 @@ const (
 	// turnTime is after how long a worker puts a job down and chooses again.
 	turnTime = 30 * time.Second
 )
-
-// errClaimed ends a turn: the job is another worker's.
-var errClaimed = store.Errorf(store.KindConflict, "run batch job", "another gateway has taken the job")
 
 // As returns a client that acts as a job's role, or as its creator's root. Errors:
 // [store.KindNotFound] if that is gone, [store.KindDenied] if the role does not trust jobs.
@@ -81,8 +77,8 @@ func (w *Worker) step(ctx context.Context, run *schedule.Run) (schedule.Next, er
 	if run.Resource.Owner == listRest {
 		return w.Jobs.expire(ctx, j)
 	}
-	if wait := j.Lease.Sub(w.Jobs.Now()); wait > 0 {
-		return schedule.Leased(wait), nil
+	if j.Lease.After(w.Jobs.Now()) {
+		return schedule.Idle, schedule.ErrFenced
 	}
 	if j.running() {
 		outranked, err := w.outranked(ctx, j)
@@ -91,11 +87,7 @@ func (w *Worker) step(ctx context.Context, run *schedule.Run) (schedule.Next, er
 		}
 		w.top = nil // the turn may end the job
 	}
-	err = w.takeTurn(ctx, j)
-	if errors.Is(err, errClaimed) {
-		return schedule.Leased(heartbeat), nil
-	}
-	return schedule.Again, err
+	return schedule.Again, w.takeTurn(ctx, j, run.Token)
 }
 
 // outranked reports whether the creator has a running job of higher priority. The jobs that wait
@@ -115,43 +107,54 @@ func (w *Worker) outranked(ctx context.Context, j *Job) (bool, error) {
 	return j.Request.Priority < w.top[j.Creator], err
 }
 
-// takeTurn claims a job and moves it on by one status, or by some slices. After an error the
-// lease is left to run out.
-func (w *Worker) takeTurn(ctx context.Context, seen *Job) (err error) {
-	t := &turn{Worker: w, creator: seen.Creator, id: seen.ID, claim: seen.Claim + 1, resumed: !seen.Lease.IsZero()}
-	j, err := w.Jobs.update(ctx, t.creator, t.id, func(j *Job) error {
-		if j.Claim != seen.Claim || j.Status != seen.Status || j.Lease.After(w.Jobs.Now()) {
-			return errClaimed
-		}
-		j.Claim, j.Claimed, j.Lease = t.claim, w.Jobs.Now(), w.Jobs.Now().Add(lease)
-		j.Status = cmp.Or(map[Status]Status{New: Preparing, Ready: Active}[j.Status], j.Status)
-		return nil
-	})
-	if err != nil {
-		return err
-	}
-	if err := t.leased(ctx, j); err != nil {
-		return err
-	}
-	_, err = t.change(ctx, func(j *Job) { j.Lease = time.Time{} })
-	return err
-}
-
-// leased works on a job and keeps the lease. Each renewal looks whether the job is still wanted in
-// the status it had.
-func (t *turn) leased(ctx context.Context, j *Job) error {
+// takeTurn claims a job and moves it on by one status, or by some slices.
+func (w *Worker) takeTurn(ctx context.Context, j *Job, token schedule.Token) error {
+	t := &turn{Worker: w, creator: j.Creator, id: j.ID, token: token, resumed: !j.Lease.IsZero()}
 	// wanted must not end before the work's context, or a slice that was cut short would be counted.
 	t.wanted, t.unwant = context.WithCancel(context.WithoutCancel(ctx))
 	defer t.unwant()
-	renew := func(ctx context.Context) error {
-		now, err := t.change(ctx, func(j *Job) { j.Lease = t.Jobs.Now().Add(lease) })
-		if err == nil && now.Status != j.Status {
-			t.unwant()
-		}
-		return err
+	fence := schedule.Fence{
+		Lease:      lease,
+		RenewEvery: heartbeat,
+		Claim: func(ctx context.Context) (err error) {
+			j, err = t.claim(ctx, j)
+			return err
+		},
+		Renew:   func(ctx context.Context) error { return t.renew(ctx, j.Status) },
+		Release: t.release,
 	}
-	return schedule.Lease{Length: lease, Every: heartbeat, Renew: renew}.Hold(ctx, func(ctx context.Context) error {
+	return fence.Hold(ctx, func(ctx context.Context) error {
 		defer context.AfterFunc(ctx, t.unwant)()
 		return cmp.Or(t.work(ctx, j), ctx.Err())
 	})
+}
+
+// claim stores the turn's token, unless the job has moved on since it was seen.
+func (t *turn) claim(ctx context.Context, seen *Job) (*Job, error) {
+	return t.Jobs.update(ctx, t.creator, t.id, func(j *Job) error {
+		if j.Claim != seen.Claim || j.Status != seen.Status || j.Lease.After(t.Jobs.Now()) {
+			return schedule.ErrFenced
+		}
+		j.Claim, j.Lease = t.token, t.Jobs.Now().Add(lease)
+		j.Status = cmp.Or(map[Status]Status{New: Preparing, Ready: Active}[j.Status], j.Status)
+		return nil
+	})
+}
+
+// renew also looks whether the job is still wanted in the status that it had.
+func (t *turn) renew(ctx context.Context, had Status) error {
+	j, err := t.change(ctx, func(j *Job) { j.Lease = t.Jobs.Now().Add(lease) })
+	if err == nil && j.Status != had {
+		t.unwant()
+	}
+	return err
+}
+
+// release leaves the lease of a failed turn to expire, so that the next turn knows of the failure.
+func (t *turn) release(ctx context.Context, failure error) error {
+	if failure != nil {
+		return nil
+	}
+	_, err := t.change(ctx, func(j *Job) { j.Lease = time.Time{} })
+	return err
 }

@@ -1,7 +1,7 @@
 // Package jobs gives the background jobs of buckets a cursor and a fence: lifecycle, restores, events,
 // replication, inventory and key rotation. Package schedule decides where and when they run.
 //
-// A run holds the job's turn, a row of the bucket (machine.Turn) that nodes of every release respect.
+// A run holds the job's turn, a row of the bucket (machine.Turn) that has the run's token.
 // Only the holder can save the state. A holder that is stopped for longer than the turn lasts may go
 // on for a moment beside its successor, so every other effect of a job must be conditional or
 // harmless when it happens twice.

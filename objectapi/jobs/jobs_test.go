@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/internal/schedule"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/store"
@@ -175,5 +176,59 @@ func TestANudgeWaitsForTheTurnOfAnother(t *testing.T) {
 		require.EqualValues(t, 1, runs.Load())
 		time.Sleep(3 * time.Second)
 		require.EqualValues(t, 2, runs.Load())
+	})
+}
+
+func TestARunnerDoesNotWaitForItsOwnEarlierRun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCell(t)
+		var cut atomic.Bool
+		turns := make(chan *Turn, 2)
+		var runs atomic.Int32
+		c.runner(&cut, func(_ context.Context, _ *bucket.Bucket, turn *Turn) (time.Duration, error) {
+			turns <- turn
+			if runs.Add(1) == 1 {
+				cut.Store(true) // so the release fails
+				return time.Hour, nil
+			}
+			time.Sleep(5 * time.Second)
+			return time.Hour, nil
+		})
+		synctest.Wait()
+		cut.Store(false)
+		time.Sleep(2 * time.Second)
+		require.Len(t, turns, 2)
+		first, second := <-turns, <-turns
+		require.ErrorIs(t, first.Save(t.Context(), []byte("late")), schedule.ErrFenced)
+		require.NoError(t, second.Save(t.Context(), []byte("current")))
+	})
+}
+
+// A gateway of release 0.3.0 holds turns under an ID of its own.
+func TestTurnsExcludeAHolderOfThePreviousRelease(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCell(t)
+		const id = 0x5EED_0000_0000_0001
+		holds := func(step machine.Step) bool {
+			row, err := machine.NewClient(c.mem).Move(t.Context(), c.b.NS(), &machine.Move{Job: "job", Step: step, Holder: id, For: lease})
+			require.NoError(t, err)
+			return row.Holder == id
+		}
+		require.True(t, holds(machine.Take))
+		var runs atomic.Int32
+		c.runner(nil, func(ctx context.Context, _ *bucket.Bucket, _ *Turn) (time.Duration, error) {
+			runs.Add(1)
+			<-ctx.Done()
+			return 0, nil
+		})
+		for range 6 {
+			time.Sleep(lease / 3)
+			require.True(t, holds(machine.Keep))
+		}
+		require.Zero(t, runs.Load())
+		time.Sleep(5 * lease)
+		require.EqualValues(t, 1, runs.Load())
+		require.False(t, holds(machine.Keep))
+		require.False(t, holds(machine.TakeEarly))
 	})
 }

@@ -1,10 +1,8 @@
 package jobs
 
 import (
-	"cmp"
 	"context"
 	"log/slog"
-	"math/rand/v2"
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/schedule"
@@ -36,15 +34,13 @@ const Idle = time.Duration(1<<63 - 1)
 const (
 	// lease is how long a turn lasts; it is renewed after a third of that.
 	lease = 30 * time.Second
-	// contendEvery is how often a turn is read at first while another node has it.
-	contendEvery = time.Second
-	// releaseTime is what giving up a turn may take; else it runs out.
-	releaseTime = 2 * time.Second
 	// farOff is later than a job is usually due. Such a date may be from before a rewind of
 	// group time, so a runner runs the job once to have it chosen anew.
 	farOff = 25 * time.Hour
 
 	dueReason = "its due time"
+	// ranHere is the memo of a job that has had a turn in this process.
+	ranHere = "ran here"
 )
 
 // Config is what a runner needs.
@@ -60,12 +56,11 @@ type Config struct {
 type Runner struct {
 	*schedule.Scheduler
 	Config
-	id uint64 // as the holder of turns
 }
 
 // Start returns a runner without jobs. Close it.
 func Start(cfg Config) *Runner {
-	return &Runner{Scheduler: schedule.Start(cfg.Jobs, cfg.Now, cfg.Logger), Config: cfg, id: rand.Uint64() | 1}
+	return &Runner{Scheduler: schedule.Start(cfg.Jobs, cfg.Now, cfg.Logger), Config: cfg}
 }
 
 // Add adds a job.
@@ -88,12 +83,6 @@ func (r *Runner) Add(j Job) {
 	})
 }
 
-// memo is what the attempts at one job of a bucket remember.
-type memo struct {
-	ran       bool // the job has had a turn here
-	contended int  // the attempts in a row that found the turn taken
-}
-
 // attempt runs the job if it is due and no other node has its turn.
 func (r *Runner) attempt(ctx context.Context, j *Job, run *schedule.Run) (schedule.Next, error) {
 	b, err := r.Buckets.Of(run.Resource)
@@ -104,20 +93,19 @@ func (r *Runner) attempt(ctx context.Context, j *Job, run *schedule.Run) (schedu
 	if err != nil {
 		return schedule.Idle, err
 	}
-	if run.Memo == nil {
-		run.Memo = &memo{}
-	}
-	m := run.Memo.(*memo)
 	now := r.Now()
-	if row.Holder != 0 && row.Holder != r.id && row.HeldAt(store.TimeOf(now)) {
-		m.contended++
-		pause := contendEvery * time.Duration(1+m.contended/4)
-		return schedule.Leased(min(pause, row.Until.Std().Sub(now))), nil
+	switch holder := schedule.Token(row.Holder); {
+	case holder.SameScheduler(run.Token): // an earlier run here could not release the turn
+		_, err = r.Rows.Move(ctx, b.NS(), &machine.Move{Job: j.Name, Step: machine.Release, Holder: row.Holder})
+	case holder != 0 && row.HeldAt(store.TimeOf(now)):
+		err = schedule.ErrFenced
 	}
-	m.contended = 0
+	if err != nil {
+		return schedule.Idle, err
+	}
 	step := machine.Take
 	if wait := row.Due.Std().Sub(now); row.Holder == 0 && row.Gen >= b.Gen && wait > 0 {
-		early := wait > farOff && !m.ran
+		early := wait > farOff && run.Memo != ranHere
 		if !early && j.Pending != nil {
 			early, err = j.Pending(ctx, b.NS(), row.Due)
 		}
@@ -127,34 +115,31 @@ func (r *Runner) attempt(ctx context.Context, j *Job, run *schedule.Run) (schedu
 		step = machine.TakeEarly
 	}
 	turn := &Turn{r: r, run: run, job: j.Name}
-	err = turn.move(ctx, &machine.Move{Step: step, Gen: b.Gen, For: lease})
-	if store.Is(err, store.KindConflict) { // another was faster, or the clocks differ
-		return schedule.Leased(contendEvery), nil
-	}
-	if err != nil {
-		return schedule.Idle, err
-	}
-	m.ran = true
-	return turn.hold(ctx, j, b)
+	return turn.hold(ctx, j, b, step)
 }
 
-// hold runs the job in its turn, and releases that.
-func (t *Turn) hold(ctx context.Context, j *Job, b *bucket.Bucket) (schedule.Next, error) {
+// hold takes the turn with a step, runs the job, and stores when it is due again.
+func (t *Turn) hold(ctx context.Context, j *Job, b *bucket.Bucket, take machine.Step) (schedule.Next, error) {
 	var again time.Duration
-	renew := func(ctx context.Context) error { return t.Save(ctx, nil) }
-	err := schedule.Lease{Length: lease, Every: lease / 3, Renew: renew}.Hold(ctx, func(ctx context.Context) (err error) {
+	fence := schedule.Fence{
+		Lease:      lease,
+		RenewEvery: lease / 3,
+		Claim:      func(ctx context.Context) error { return t.move(ctx, &machine.Move{Step: take, Gen: b.Gen, For: lease}) },
+		Renew:      func(ctx context.Context) error { return t.Save(ctx, nil) },
+		Release: func(ctx context.Context, failure error) error {
+			if failure != nil || again == Idle { // whatever wakes the job runs it
+				return t.move(ctx, &machine.Move{Step: machine.Release})
+			}
+			return t.move(ctx, &machine.Move{Step: machine.Release, For: again})
+		},
+	}
+	err := fence.Hold(ctx, func(ctx context.Context) (err error) {
+		t.run.Memo = ranHere
 		again, err = j.Run(ctx, b, t)
 		return err
 	})
-	next := schedule.After(again, dueReason)
-	switch {
-	case err != nil || ctx.Err() != nil:
-		again = 0
-	case again == Idle:
-		again = 0 // whatever wakes the job runs it
-		next = schedule.Idle
+	if again == Idle {
+		return schedule.Idle, err
 	}
-	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTime)
-	defer cancel()
-	return next, cmp.Or(err, t.move(last, &machine.Move{Step: machine.Release, For: again}))
+	return schedule.After(again, dueReason), err
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/schedule"
 	"github.com/cairn-storage/cairn/objectapi/machine"
-	"github.com/cairn-storage/cairn/store"
 )
 
 // Turn is the right to run a job for a bucket. Its methods may be called concurrently.
@@ -29,7 +28,7 @@ func (t *Turn) State() []byte {
 }
 
 // Save replaces the state (at most 64 KiB; nil: it stays) durably. A turn that was lost gives
-// [store.KindConflict].
+// [schedule.ErrFenced].
 func (t *Turn) Save(ctx context.Context, state []byte) error {
 	return t.move(ctx, &machine.Move{Step: machine.Keep, For: lease, State: state})
 }
@@ -50,13 +49,13 @@ func (t *Turn) IsIdle() bool { return t.run.IsIdle() }
 
 func (t *Turn) move(ctx context.Context, m *machine.Move) error {
 	r := t.r
-	m.Job, m.Holder = t.job, r.id
+	m.Job, m.Holder = t.job, uint64(t.run.Token)
 	row, err := r.Rows.Move(ctx, t.run.Resource.NS(), m)
 	if err != nil || m.Step == machine.Release {
 		return err
 	}
-	if row.Holder != r.id {
-		return &store.Error{Op: m.Job, Kind: store.KindConflict, Resource: t.run.Resource.Name, Hint: "another node has taken over the job"}
+	if row.Holder != m.Holder {
+		return schedule.ErrFenced
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -3,7 +3,6 @@ package offsite
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -17,10 +16,10 @@ import (
 const maxRetryWait = 5 * time.Minute
 
 // job returns a job of the cluster that runs when it is due, and after each change of the record.
-func (s *Service) job(name string, run func(context.Context, site, *record.Record) (schedule.Next, error)) schedule.Job {
+func (s *Service) job(name string, run func(context.Context, site, *record.Record, schedule.Token) (schedule.Next, error)) schedule.Job {
 	return schedule.Job{
 		JobSpec: store.JobSpec{Name: name, DependsOn: func(kind store.NameKind, _ string) bool { return kind == store.NameOffsite }},
-		Run: func(ctx context.Context, _ *schedule.Run) (schedule.Next, error) {
+		Run: func(ctx context.Context, r *schedule.Run) (schedule.Next, error) {
 			at, err := s.site()
 			if err != nil {
 				return schedule.Idle, err
@@ -32,13 +31,13 @@ func (s *Service) job(name string, run func(context.Context, site, *record.Recor
 			case at.cluster().CollectionHeld:
 				return schedule.After(time.Minute, "the restore to be accepted"), nil
 			}
-			return run(ctx, at, state)
+			return run(ctx, at, state, r.Token)
 		},
 	}
 }
 
 func (s *Service) backupJob() schedule.Job {
-	job := s.job("offsite-backup", func(ctx context.Context, at site, state *record.Record) (schedule.Next, error) {
+	job := s.job("offsite-backup", func(ctx context.Context, at site, state *record.Record, token schedule.Token) (schedule.Next, error) {
 		interval := s.cfg.Settings.Interval
 		// A point from the future, after a correction of the clock, must not stop the backups unnoticed.
 		if age := s.cfg.Now().Sub(state.Taken).Abs(); age < interval {
@@ -48,10 +47,7 @@ func (s *Service) backupJob() schedule.Job {
 		if wait := min(interval/12, maxRetryWait) - s.cfg.Now().Sub(state.Failed).Abs(); wait > 0 {
 			return schedule.After(wait, "the next attempt"), nil
 		}
-		_, err := s.tryRun(ctx, at, &record.Meter{})
-		if errors.Is(err, errBusy) {
-			return schedule.Leased(leaseRenewal), nil
-		}
+		_, err := s.tryRun(ctx, at, token, &record.Meter{})
 		return schedule.After(time.Second, "the next point"), err
 	})
 	job.Finish = true
@@ -59,7 +55,7 @@ func (s *Service) backupJob() schedule.Job {
 }
 
 func (s *Service) verifyJob() schedule.Job {
-	return s.job("offsite-verification", func(ctx context.Context, at site, state *record.Record) (schedule.Next, error) {
+	return s.job("offsite-verification", func(ctx context.Context, at site, state *record.Record, _ schedule.Token) (schedule.Next, error) {
 		var request client.OffsiteVerifyRequest
 		switch {
 		case state.Newest != nil:

@@ -3,7 +3,6 @@ package offsite
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"maps"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/internal/schedule"
 	"github.com/cairn-storage/cairn/node/offsite/archive"
 	"github.com/cairn-storage/cairn/node/offsite/record"
 	"github.com/cairn-storage/cairn/node/offsite/target"
@@ -37,8 +37,8 @@ func (s *Service) Run(ctx context.Context, meter *record.Meter) (client.OffsiteP
 		if err != nil {
 			return client.OffsitePoint{}, err
 		}
-		point, err := s.tryRun(ctx, at, meter)
-		if !errors.Is(err, errBusy) {
+		point, err := s.tryRun(ctx, at, s.jobs.NewToken(), meter)
+		if !errors.Is(err, schedule.ErrFenced) {
 			return point, err
 		}
 		if state, _ := at.state(); state.Running != nil {
@@ -51,24 +51,19 @@ func (s *Service) Run(ctx context.Context, meter *record.Meter) (client.OffsiteP
 	}
 }
 
-func (s *Service) tryRun(ctx context.Context, at site, meter *record.Meter) (client.OffsitePoint, error) {
+func (s *Service) tryRun(ctx context.Context, at site, token schedule.Token, meter *record.Meter) (client.OffsitePoint, error) {
 	if at.cluster().CollectionHeld {
 		return client.OffsitePoint{}, &store.Error{
 			Op: "take an off-site point", Kind: store.KindConflict, Err: errors.New("a restore or a recovery is not accepted yet"), Hint: "see `cairn restore accept --help`",
 		}
 	}
 	if !s.local.TryAcquire(1) {
-		return client.OffsitePoint{}, errBusy
+		return client.OffsitePoint{}, schedule.ErrFenced
 	}
 	defer s.local.Release(1)
 	meter.Begin("reading the target", 0)
-	r := &run{cfg: &s.cfg, link: s.link, lease: lease{site: at, task: rand.Text(), now: s.cfg.Now, meter: meter}}
-	state, err := r.acquire(ctx, s.cfg.Settings.Interval)
-	if err != nil {
-		return client.OffsitePoint{}, err
-	}
-	r.state = state
-	err = r.hold(ctx, r.work)
+	r := &run{cfg: &s.cfg, link: s.link, lease: lease{site: at, token: token, now: s.cfg.Now, meter: meter}}
+	err := r.hold(ctx)
 	if r.taken.ID != "" { // the status has any later error
 		return r.taken, nil
 	}
