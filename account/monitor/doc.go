@@ -9,14 +9,13 @@
 // accounts' metrics. If nothing has, it writes nothing. Reports that the store does not take wait
 // in memory for an hour. A process that is killed loses them, and the minute that runs.
 //
-// # Turns
+// # Jobs
 //
-// Evaluating alarms, surveys and expiry are jobs that are due once in a span of time. A job has a
-// row that says for which span it was last done, and until when somebody holds its turn. The
-// process that the scheduler chooses takes the turn. If that one dies, the turn runs out before its
-// successor looks for the second time. A process that was paused
-// may go on beside its successor for a moment, so all that jobs write is conditional or harmless
-// when it happens twice. A job that has nothing to work on takes no turn.
+// Evaluating alarms, surveys and expiry are jobs that are due once in a span of time. A job's cursor
+// is a row that says for which span it was last done, and moves by compare-and-swap. The process that
+// the scheduler chooses runs the job. A process that was paused may go on beside its successor, so all
+// that jobs write is conditional or harmless when it happens twice. A job that has nothing to work on
+// writes nothing.
 //
 // # Goroutines
 //

@@ -34,7 +34,7 @@ type job struct {
 
 	// Owned by who calls tend.
 	done   time.Time // the last span for which it is known to be
-	leased bool      // its turn was taken at the last look
+	failed time.Time // when its last attempt did
 }
 
 // late is how long after a full minute jobs run, so that its points have arrived.
@@ -51,7 +51,7 @@ func (s *Service) scheduled(j *job) schedule.Job {
 			err = s.tend(ctx, j)
 		}
 		wait := s.untilPastMinute(late)
-		if j.leased {
+		if j.resting(s.cfg.Now()) { // which must not count as a success
 			return schedule.Leased(wait), err
 		}
 		if now := s.cfg.Now(); j.done.Equal(now.Truncate(j.every)) {

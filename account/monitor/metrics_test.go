@@ -2,7 +2,6 @@ package monitor
 
 import (
 	"context"
-	"fmt"
 	"strconv"
 	"testing"
 	"time"
@@ -10,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/account/monitor/metric"
+	"github.com/cairn-storage/cairn/internal/schedule"
 	"github.com/cairn-storage/cairn/internal/tally"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -189,12 +189,29 @@ func TestSurveyRunsOnceASpanAndOutlivesItsProcess(t *testing.T) {
 	during = func() { // a is paused, which to the others is as if it were dead
 		during = func() {}
 		b.work()
-		require.Equal(t, 2, runs, "the turn is a's")
-		c.pass(time.Minute)
-		b.work()
 		require.Equal(t, 3, runs)
 	}
 	err := a.tend(t.Context(), a.jobs[len(a.jobs)-1])
-	require.True(t, store.Is(err, store.KindConflict), fmt.Sprint(err))
+	require.ErrorIs(t, err, schedule.ErrFenced)
 	require.Equal(t, []metric.Datapoint{{Time: midnight, Tally: tally.Of(1)}, {Time: midnight.Add(day), Tally: tally.Of(3)}}, a.read(size, midnight, c.now(), time.Hour))
+}
+
+func TestAFailingSurveyRestsBetweenAttempts(t *testing.T) {
+	c := newCluster(t)
+	runs := 0
+	p := c.start(Survey{
+		Name: "size", Every: day, Wanted: func(context.Context) (bool, error) { return true, nil },
+		Measure: func(context.Context, Emit) error {
+			runs++
+			return store.Errorf(store.KindUnavailable, "measure", "no leader")
+		},
+	})
+	failures := 0
+	for range 150 {
+		if p.tend(t.Context(), p.jobs[len(p.jobs)-1]) != nil {
+			failures++
+		}
+		c.pass(time.Minute)
+	}
+	require.Equal(t, []int{3, 3}, []int{runs, failures})
 }

@@ -36,7 +36,7 @@ type Service struct {
 	Alarms  *alarm.Book
 
 	cfg          Config
-	turns        *table.Table
+	cursors      *table.Table
 	jobs         []*job
 	points, runs *prometheus.CounterVec
 
@@ -54,7 +54,7 @@ func New(cfg Config) (*Service, error) {
 		return prometheus.NewCounterVec(prometheus.CounterOpts{Name: "cairn_monitor_" + name, Help: help}, labels)
 	}
 	s := &Service{
-		Metrics: metric.Open(cfg.Store, cfg.Now), cfg: cfg, turns: table.Open(cfg.Store, "monitor"), repeating: map[store.NS]measurement{},
+		Metrics: metric.Open(cfg.Store, cfg.Now), cfg: cfg, cursors: table.Open(cfg.Store, "monitor"), repeating: map[store.NS]measurement{},
 		points: counter("points_total", "CloudWatch data points that this process has collected.", "result"),
 		runs:   counter("jobs_total", "Runs of CloudWatch background jobs.", "job", "result"),
 	}

@@ -24,8 +24,8 @@ const (
 	// A digest covers digestEvery, or ends early at digestFiles files.
 	digestEvery = time.Hour
 	digestFiles = 100
-	// lease is also the pause after an attempt that failed.
-	lease = 30 * time.Second
+	// stepTime bounds the delivery of one object.
+	stepTime = 30 * time.Second
 	// settling is how long after a trail was stopped records may still come for it.
 	settling = 2 * lastWords
 
@@ -61,7 +61,7 @@ func NewCounter() *prometheus.CounterVec {
 // maxSteps bounds a call of Deliver, so that a busy trail does not keep others waiting.
 const maxSteps = 200
 
-// Deliver does what is due for a trail. If another gateway is at it, it leaves it to that one.
+// Deliver does what is due for a trail. If another gateway changes its state meanwhile, it leaves it to that one.
 func (d *Deliverer) Deliver(ctx context.Context, account, id string) error {
 	hurry := false
 	for range maxSteps {
@@ -71,7 +71,7 @@ func (d *Deliverer) Deliver(ctx context.Context, account, id string) error {
 		if i < 0 {
 			return nil
 		}
-		step, cancel := context.WithTimeout(ctx, lease)
+		step, cancel := context.WithTimeout(ctx, stepTime)
 		more, err := d.step(step, &trails[i], v.gens[account], &hurry)
 		if cancel(); store.Is(err, store.KindConflict) {
 			return nil
@@ -143,10 +143,6 @@ func (d *Deliverer) sendDigest(ctx context.Context, t *Trail, s *state, end time
 
 // resume takes over an object whose delivery has failed or was cut short.
 func (d *Deliverer) resume(ctx context.Context, t *Trail, s *state, now time.Time) (more bool, err error) {
-	// A lease that reaches too far is that of a clock that was ahead.
-	if now.Before(s.Lease) && s.Lease.Sub(now) <= 2*lease {
-		return false, nil
-	}
 	if o := s.Pending; o.To != t.Destination && s.outcome(o).Error != "" {
 		if o.isDigest() {
 			return true, d.sendDigest(ctx, t, s, o.End, o.Last, now)
@@ -163,7 +159,7 @@ func (d *Deliverer) resume(ctx context.Context, t *Trail, s *state, now time.Tim
 
 // send does the three steps of the package's comment for what is pending in s.
 func (d *Deliverer) send(ctx context.Context, t *Trail, s *state, body []byte, with table.Batch, now time.Time) error {
-	s.Lease, with.Put = now.Add(lease), []table.Row{{Key: t.pendingKey(), Value: body}}
+	with.Put = []table.Row{{Key: t.pendingKey(), Value: body}}
 	if err := s.save(ctx, d.Table, t, with); err != nil {
 		return err
 	}

@@ -14,14 +14,14 @@
 // the first and the last are conditional on the state being the one that was read:
 //
 //	step                                             if the gateway dies behind it
-//	1. commit its name and bytes as pending; the     another does 2 and 3 when the lease of
-//	   same command removes a log file's records     30 seconds has run out
+//	1. commit its name and bytes as pending; the     another does 2 and 3
+//	   same command removes a log file's records
 //	2. put it into the bucket                        another puts the same bytes under the same name
 //	3. commit it to the chain, clear what is pending nothing is left to do
 //
 // Nothing is put that was not committed first, and only one object is pending at a time. So each
 // record is in one file, each file in one digest, and each digest has one successor, whatever the
-// gateways' clocks say and however long one of them is stopped: the lease only saves work. A gateway
+// gateways' clocks say and however long one of them is stopped. A gateway
 // that wakes up late can do no more than write an object again as it was.
 //
 // An object that its bucket refuses stays pending, and records queue behind it. If the trail is then

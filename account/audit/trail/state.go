@@ -28,8 +28,7 @@ type state struct {
 	Previous *object   `json:"previous,omitempty"` // the chain's last digest
 	Ended    time.Time `json:"ended,omitzero"`     // the last chain
 
-	Pending *object   `json:"pending,omitempty"`
-	Lease   time.Time `json:"lease,omitzero"` // until then, what is pending is left alone
+	Pending *object `json:"pending,omitempty"`
 	Status
 
 	// Gen is that of the settings which were last worked by. Who has older ones keeps out.
