@@ -13,8 +13,8 @@ import (
 // examines each resource when it is assigned, and again after each change.
 //
 // A resource is assigned to one of the processes that have a worker for the job. Around a failover,
-// during a rolling upgrade, and while its job keeps failing, it may be assigned to several; see also
-// [JobSpec.Everywhere]. A job must therefore fence its effects with conditional commands.
+// and while its job keeps failing, it may be assigned to several; see also [JobSpec.Everywhere].
+// A job must therefore fence its effects with conditional commands.
 type Jobs interface {
 	// AddWorker reports assignments to w until remove returns. It does no I/O.
 	AddWorker(job JobSpec, w Worker) (remove func())
@@ -43,8 +43,6 @@ type JobSpec struct {
 	// Everywhere assigns each resource to all processes, so that no failover revokes it. Such a job
 	// cannot watch rows.
 	Everywhere bool
-	// Lazy lets a change wait for an hour where changes are found only by polling.
-	Lazy bool
 }
 
 // Worker receives the assignments of one job. Its methods must not block or call the store.
