@@ -38,7 +38,7 @@ func openAndCrash(dir, text string) int {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	_, err := local.Open(ctx, local.Config{
-		Dir: dir, Layout: local.Layout{Zones: 3, Nodes: 2, Archive: true}, Machines: server.StateMachines(),
+		Dir: dir, Layout: local.Layout{Zones: 3, Nodes: 2, Archive: true, OneZone: "a"}, Machines: server.StateMachines(),
 		Logger: slog.New(slog.NewTextHandler(killer(text), nil)),
 	})
 	if err == nil {

@@ -17,7 +17,7 @@
 // cairn-COMMIT.
 //
 // To add a release, append its commit to the list in main_test.go, move session.txt to its folder,
-// delete the older surface.txt, and run
+// delete the older surface.txt, empty the list of breaks in surface_test.go, and run
 //
 //	go test ./test/compat -run TestRecord -record COMMIT
 //

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -74,6 +75,13 @@ func (s surface) missingFrom(other surface) (missing []string) {
 	return missing
 }
 
+// breaks are the items of the previous release that are gone, each with the words that announce that
+// in the changelog.
+var breaks = []struct{ subject, item, announcement string }{
+	{"struct cli.topFrame", "note", "The field `note` of `cairn top --json`"},
+}
+
+// readSurface returns what a release had, except for the breaks.
 func readSurface(t *testing.T, r release) surface {
 	t.Helper()
 	text, err := os.ReadFile(r.file(surfaceFile))
@@ -83,6 +91,13 @@ func readSurface(t *testing.T, r release) surface {
 		if subject, items, _ := strings.Cut(line, ":"); !strings.HasPrefix(line, "#") {
 			s.add(subject, strings.Fields(items)...)
 		}
+	}
+	changelog, err := os.ReadFile(filepath.Join(repository, "CHANGELOG.md"))
+	require.NoError(t, err)
+	for _, b := range breaks {
+		require.True(t, s[b.subject][b.item], "the release has no %s: %s", b.subject, b.item)
+		require.True(t, strings.Contains(string(changelog), b.announcement), "the changelog must say: %s", b.announcement)
+		delete(s[b.subject], b.item)
 	}
 	for _, kind := range []string{"command", "settings", "route", "output", "reply", "mounted", "metric", "struct"} {
 		require.NotEmpty(t, s.only(kind), "%s has no %s", r.file(surfaceFile), kind)
