@@ -87,7 +87,6 @@ func Start(ctx context.Context, cfg Config) (*Server, error) {
 	key := s.node.ClusterKey()
 	s.iam = iam.New(cfg.Names, key)
 	s.iam.SignWith(s.node.SigningKey())
-	s.iam.Require = s.node.Root().Require
 	s.iam.Sync = s.syncNames
 	s.iam.Generation = s.keyGeneration
 	s.stopSavingIAM = s.keepSavingIAM()

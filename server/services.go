@@ -106,7 +106,7 @@ func (s *Server) startVolumes() error {
 	cfg := gateway.VolumesConfig{
 		Memory: budgets.Volumes, NBDMemory: budgets.NBD,
 		Host: s.advertisedHost(), Region: set.Region, Zones: s.zones,
-		Store: engine.Store(), Journals: engine.Journals(), Peers: engine.Peers(), Version: s.node.Root().View().Version,
+		Store: engine.Store(), Journals: engine.Journals(), Peers: engine.Peers(),
 		IAM: s.iam, Keys: s.kms, Key: s.node.SigningKey(), Audit: s.audit,
 		Logger: s.cfg.Logger, Requests: s.cfg.RequestLogger, Registerer: s.metrics,
 	}

@@ -195,7 +195,7 @@ func (p *place) servedBy(v *machine.Volume) bool {
 }
 
 // mustMove reports whether an open segment is on an overdue holder or on a single one, although
-// there is a better place. An idle owner of release 0.2.0 stays there.
+// there is a better place.
 func (h *Host) mustMove(segments machine.Segments, overdue []uint32) bool {
 	open := slices.DeleteFunc(slices.Clone(segments), func(s machine.Segment) bool { return s.Sealed })
 	if !open.On(overdue) && !slices.ContainsFunc(open, func(s machine.Segment) bool { return len(s.Holders) == 1 }) {

@@ -169,7 +169,7 @@ func TestAdoptionNeverGivesUpOnRetiredHolders(t *testing.T) {
 	})
 }
 
-// An owner of release 0.2.0 does not know that a holder is lost.
+// The owner has not learned that the holder is lost.
 func TestVolumeIsTakenFromAnOwnerThatStaysOnALostHolder(t *testing.T) {
 	withListedVolume(t, func(t *testing.T, w *world, id catalog.VolumeID, p [2]*process) {
 		lost := holdersOf(t, w, id)[0]

@@ -6,7 +6,6 @@ import (
 
 	"github.com/cairn-storage/cairn/blockapi/crypt"
 	"github.com/cairn-storage/cairn/blockapi/volume"
-	"github.com/cairn-storage/cairn/internal/version"
 )
 
 // A forwarded request takes a round trip more. So a process that sends nearly all requests of a busy
@@ -36,9 +35,6 @@ func (p *place) followClients() {
 	p.host.start(func() {
 		ctx, cancel := context.WithTimeout(p.host.life, cleanEvery)
 		defer cancel()
-		if require := p.host.cfg.Require; require != nil && require(ctx, "move a volume", version.V4) != nil {
-			return
-		}
 		if r.onlyUser(ctx, sent, before) && r.couldOpen(ctx) {
 			err := r.do(ctx, &request{op: opYield})
 			p.host.log.Info("asked for a volume that only this node uses", "volume", p.id, "owner", r.owner, "err", err)

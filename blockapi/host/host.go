@@ -18,7 +18,6 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/volume"
 	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/internal/parallel"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -48,10 +47,6 @@ type Config struct {
 	CacheBytes int64
 	// DirtyBytes bounds the writes of all volumes that wait to be flushed; 0 means at least 256 MiB.
 	DirtyBytes int64
-	// Require fails unless the cluster has a version; nil: it has all.
-	Require func(ctx context.Context, op string, need version.Cluster) error
-	// Version returns the cluster version without blocking; nil: an old one.
-	Version func() version.Cluster
 }
 
 // Host serves the volumes that are used in this process. Its methods may be called
@@ -113,8 +108,7 @@ func New(cfg Config) (*Host, error) {
 	h := &Host{cfg: cfg, log: cfg.Logger, rows: machine.NewClient(cfg.Store), peers: cfg.Peers, self: cfg.Peers.Self()}
 	h.volumes = volume.Config{
 		Store: cfg.Store, Journals: cfg.Journals, Keys: cfg.Keys, Owner: h.self, Logger: cfg.Logger, Cache: volume.NewCache(cfg.CacheBytes).WithDirty(cfg.DirtyBytes),
-		BlobClock:   clustertime.Now,
-		SharesBlobs: func() bool { return cfg.Version != nil && cfg.Version() >= version.V4 },
+		BlobClock: clustertime.Now,
 	}
 	h.open = h.openVolume
 	h.life, h.end = context.WithCancel(context.Background())

@@ -3,7 +3,6 @@ package machine
 import (
 	"context"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/internal/wire"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -109,10 +108,7 @@ func (c *Client) Detach(ctx context.Context, family store.NS, x *Detach) error {
 func (c *Client) Reserve(ctx context.Context, family store.NS, x *Reserve) (*Reservations, error) {
 	var r Reservations
 	if (Registrant{x.Host, x.Key}).OfDriver() {
-		err := c.do(ctx, family, opDriverReserve, x, &r)
-		if store.ReasonOf(err) != version.Reason {
-			return &r, err
-		}
+		return &r, c.do(ctx, family, opDriverReserve, x, &r)
 	}
 	return &r, c.do(ctx, family, opReserve, x, &r)
 }

@@ -7,17 +7,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 )
 
-// unfinalized is a cluster at version 3.
-type unfinalized struct{ store.Rows }
+// oldLog sends the driver's steps as the logs of release 0.2.0 have them.
+type oldLog struct{ store.Rows }
 
-func (u unfinalized) Do(ctx context.Context, ns store.NS, key, cmd []byte, placed ...store.Placed) ([]byte, error) {
-	if need := New().Requires(cmd); need > version.V3 {
-		return nil, version.NotFinalized("run", need, version.V3)
-	}
+func (u oldLog) Do(ctx context.Context, ns store.NS, key, cmd []byte, placed ...store.Placed) ([]byte, error) {
+	cmd[1] = byte(opReserve)
 	return u.Rows.Do(ctx, ns, key, cmd, placed...)
 }
 
@@ -26,7 +23,7 @@ func TestPodsAreRecordedFromVersion4(t *testing.T) {
 	hash := fnv.New64a()
 	hash.Write([]byte(pod))
 	e := newEnv(t)
-	for c, lastPod := range map[*Client]uint32{e.c: 2, NewClient(unfinalized{e.c.rows}): 0} {
+	for c, lastPod := range map[*Client]uint32{e.c: 2, NewClient(oldLog{e.c.rows}): 0} {
 		b := e.create(1)
 		for _, step := range []ReserveStep{ReserveRegister, ReserveAcquire, ReserveClear} {
 			r, err := c.Reserve(ctx, e.ns, &Reserve{Branch: b, Step: step, Host: pod, Key: hash.Sum64() | 1, Type: ReservedAccessExclusive})

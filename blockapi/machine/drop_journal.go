@@ -80,7 +80,7 @@ func (x *DropJournal) rewind(c *change, r *branchRec) error {
 	return c.beginReversion(x.Branch, r, src.layer)
 }
 
-// DropJournal needs cluster version 4. Call Sweep.
+// DropJournal sends a [DropJournal]. Call Sweep.
 func (c *Client) DropJournal(ctx context.Context, family store.NS, x *DropJournal) error {
 	return c.do(ctx, family, opDropJournal, x, nil)
 }

@@ -103,7 +103,7 @@ func (x *SkipEra) apply(c *change) (wirer, error) {
 	return nil, nil
 }
 
-// SkipEra needs cluster version 4.
+// SkipEra sends a [SkipEra].
 func (c *Client) SkipEra(ctx context.Context, family store.NS, x *SkipEra) error {
 	return c.do(ctx, family, opSkipEra, x, nil)
 }

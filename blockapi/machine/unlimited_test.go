@@ -5,7 +5,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -45,17 +44,4 @@ func TestErrorsNameTheLimit(t *testing.T) {
 	} {
 		require.ErrorContains(t, s.complete(), want)
 	}
-}
-
-func TestRevertAndUnlimitedNeedVersion4(t *testing.T) {
-	unlimited := Attributes{Spec: Spec{Type: TypeUnlimited}}
-	for op, x := range map[opcode]wirer{
-		opCreateVolume: &CreateVolume{Attributes: unlimited},
-		opModify:       &Modify{Type: TypeUnlimited},
-		opStartCopy:    &StartCopy{Copy: testCopy, Volume: unlimited},
-	} {
-		require.Equal(t, version.V4, New().Requires(message(op, x)), op)
-		require.Zero(t, New().Requires(message(op, samples[op])), op)
-	}
-	require.Equal(t, version.V4, New().Requires(message(opRevert, samples[opRevert])))
 }

@@ -54,7 +54,7 @@ func (c *Certificate) Issue(ctx context.Context) (cert, key, authorities []byte,
 		c.keyFirst = false
 	case kindOf(tokenErr) == store.KindUnavailable:
 		return nil, nil, nil, tokenErr
-	default: // a node of release 0.2.0 rejects the token
+	default:
 		return nil, nil, nil, keyErr
 	}
 	return []byte(x.Certificate), []byte(private), []byte(x.Authorities), nil

@@ -48,7 +48,7 @@ type Route struct {
 	Servers []string `json:"servers,omitempty"`
 	// Hosts are some of the hosts that are connected to the export.
 	Hosts []string `json:"hosts,omitempty"`
-	// Claim is nil for a snapshot, and from servers of release 0.2.0.
+	// Claim is nil for a snapshot.
 	Claim *Claim `json:"claim,omitempty"`
 }
 
@@ -60,8 +60,8 @@ type Claim struct {
 	Holder string `json:"holder,omitempty"`
 	// Idle is set if pods have used the export, and none does now.
 	Idle bool `json:"idle,omitempty"`
-	// LastPod is the last generation in which pods held the export. It is 0 before cluster version 4,
-	// and while the client's host may write beside pods.
+	// LastPod is the last generation in which pods held the export. It is 0 while the client's host may
+	// write beside pods. Pods from before cluster version 4 left no such record.
 	LastPod uint32 `json:"last_pod,omitempty"`
 	// Lost is set if the client's host is the driver's, and no longer holds the reservation.
 	Lost bool `json:"lost,omitempty"`

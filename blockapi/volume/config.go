@@ -19,8 +19,6 @@ type Config struct {
 	Clock    func() time.Time // nil: the wall clock
 	// BlobClock is the clock that blobs are dated by; nil: Clock.
 	BlobClock func() time.Time
-	// SharesBlobs reports whether all nodes can replay writes that share a blob. It does not block; nil: no.
-	SharesBlobs func() bool
 	// Lease is how long a claim keeps others from the volume unless they use force;
 	// it is renewed all the while. 0 is 15 seconds.
 	Lease time.Duration

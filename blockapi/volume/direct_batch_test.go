@@ -106,19 +106,17 @@ func TestSnapshotsSplitNoSharedBlob(t *testing.T) {
 }
 
 func TestWritesThatShareNoBlobDoNotWait(t *testing.T) {
-	for depth, old := range map[int]bool{2: false, 8: true} {
-		bubble(t, func(t *testing.T) {
-			e := newEnv(t)
-			e.old = old
-			v := e.openDirect(e.create(1))
-			puts := e.slowPuts()
-			began := time.Now()
-			e.stream(v, depth, 5*depth)
-			require.EqualValues(t, 5*depth, puts.Load())
-			require.Less(t, time.Since(began), 6*putTime)
-			require.NoError(t, v.Close(ctx))
-		})
-	}
+	const depth = 2
+	bubble(t, func(t *testing.T) {
+		e := newEnv(t)
+		v := e.openDirect(e.create(1))
+		puts := e.slowPuts()
+		began := time.Now()
+		e.stream(v, depth, 5*depth)
+		require.EqualValues(t, 5*depth, puts.Load())
+		require.Less(t, time.Since(began), 6*putTime)
+		require.NoError(t, v.Close(ctx))
+	})
 }
 
 func TestScatteredWritesShareNoBlob(t *testing.T) {

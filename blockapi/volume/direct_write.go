@@ -47,10 +47,7 @@ func (v *Volume) putDirect(ctx context.Context, w *directWrite, durable bool) er
 		arena.Put(w.p)
 		return err
 	}
-	shared := 0 // the pages that a blob of several parts may have
-	if v.cfg.SharesBlobs != nil && v.cfg.SharesBlobs() {
-		shared = v.pages.Most()
-	}
+	shared := v.pages.Most() // the pages that a blob of several parts may have
 	v.direct.batches.run(w, shared, func(writes []*directWrite) {
 		slices.SortStableFunc(writes, func(a, b *directWrite) int { return cmp.Compare(a.off, b.off) })
 		v.place(layOut(writes, shared))

@@ -39,7 +39,6 @@ type env struct {
 	journals *memstore.Journals
 	keys     *kms.Service
 	secret   bool // its first volume is encrypted
-	old      bool // the cluster is below version 4
 	cache    *Cache
 	ns       store.NS
 	rows     *machine.Client
@@ -125,7 +124,7 @@ func newEnv(t tester, zones ...int) *env {
 
 func (e *env) config() Config {
 	e.owners++
-	return Config{Store: e.store, Journals: e.journals, Keys: e.keys, Owner: fmt.Sprintf("gw%d", e.owners), Cache: e.cache, Logger: slog.New(slog.DiscardHandler), Clock: clock, SharesBlobs: func() bool { return !e.old }}
+	return Config{Store: e.store, Journals: e.journals, Keys: e.keys, Owner: fmt.Sprintf("gw%d", e.owners), Cache: e.cache, Logger: slog.New(slog.DiscardHandler), Clock: clock}
 }
 
 func (e *env) create(gib uint32) machine.Branch {

@@ -6,7 +6,6 @@ import (
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/nfs/export"
-	"github.com/cairn-storage/cairn/internal/version"
 )
 
 func (h fileHandler) listNFSExports(r *http.Request) (any, error) {
@@ -64,11 +63,6 @@ func (h fileHandler) changeNFSExport(r *http.Request, q client.NFSExportUpdate) 
 	update, err := exportUpdate(q)
 	if err != nil {
 		return nil, err
-	}
-	if require := h.users.Require; require != nil {
-		if err := require(r.Context(), "export a filesystem over NFS", version.V4); err != nil {
-			return nil, err
-		}
 	}
 	err = h.files.Change(r.Context(), f, func(s *catalog.Settings) error { return update.Apply(f, s, h.files.Region()) })
 	if err != nil {

@@ -110,7 +110,7 @@ func distinctSets(sets [][]uint32) [][]uint32 {
 }
 
 // mayBeRunning reports whether an owner that sent no report on its volumes may serve them all the
-// same: its node responds without naming a process, as release 0.2.0 does, or it is a dev cluster.
+// same: its node responds without naming a process, as it does while it starts, or it is a dev cluster.
 func mayBeRunning(f *health.Facts, owner string) bool {
 	n, ok := peers.NodeOf(owner)
 	if !ok {

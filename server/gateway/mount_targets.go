@@ -15,7 +15,7 @@ import (
 
 const (
 	// addressFormat is the first byte of the one question that processes ask each other, and
-	// of its answer: the address follows. The body has the zone, but for older releases.
+	// of its answer: the address follows. The body has the zone.
 	addressFormat = 1
 	// askTime is what a node has to tell its address. One that is down is left out.
 	askTime = 2 * time.Second

@@ -24,7 +24,6 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/nbd"
 	"github.com/cairn-storage/cairn/blockapi/nbdauth"
 	"github.com/cairn-storage/cairn/internal/listen"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -37,7 +36,6 @@ type VolumesConfig struct {
 	Keys     *kms.Service
 	Journals store.Journals
 	Peers    store.Peers
-	Version  func() version.Cluster
 	IAM      *iam.Service
 	Key      [32]byte       // the cluster's
 	Audit    audit.Recorder // nil: connections are not recorded
@@ -88,9 +86,8 @@ func StartVolumes(cfg VolumesConfig) (_ *Volumes, err error) {
 
 func (v *Volumes) start(life context.Context, cfg *VolumesConfig) (err error) {
 	v.host, err = host.New(host.Config{
-		Store: cfg.Store, Keys: cfg.Keys, Journals: cfg.Journals, Peers: cfg.Peers, Catalog: catalog.New(cfg.Store), Version: cfg.Version,
+		Store: cfg.Store, Keys: cfg.Keys, Journals: cfg.Journals, Peers: cfg.Peers, Catalog: catalog.New(cfg.Store),
 		Address: v.Addr(), CacheBytes: cfg.Memory, DirtyBytes: cfg.Memory, Logger: cfg.Logger, Registerer: cfg.Registerer,
-		Require: cfg.IAM.Require,
 	})
 	if err != nil {
 		return err

@@ -16,7 +16,6 @@ import (
 // countedCalls counts the calls to holders by kind.
 type countedCalls struct {
 	store.Journals
-	old         bool // the cluster's version has no append with a sync
 	syncs, both atomic.Int32
 	between     func(holder uint32) // if set, it runs between an append and its sync
 }
@@ -28,7 +27,7 @@ func (j *countedCalls) Sync(ctx context.Context, holder uint32) (uint64, error) 
 
 func (j *countedCalls) AppendSync(ctx context.Context, holder uint32, s store.Segment, epoch uint64, records []store.Record) (uint64, error) {
 	j.both.Add(1)
-	if err := j.Append(ctx, holder, s, epoch, records); err != nil || j.old {
+	if err := j.Append(ctx, holder, s, epoch, records); err != nil {
 		return 0, err
 	}
 	if j.between != nil {
@@ -48,20 +47,18 @@ func (e *env) counted(calls *countedCalls) *Log {
 }
 
 func TestADurableWriteIsOneCall(t *testing.T) {
-	for old, syncs := range map[bool]int32{false: 0, true: 3} {
-		run(t, func(e *env) {
-			calls := &countedCalls{old: old}
-			l := e.counted(calls)
-			require.NoError(e.t, l.Certain(ctx, e.append(l, 2, 10)))
-			require.Equal(e.t, syncs, calls.syncs.Load())
-			stop(l)
-			for _, h := range e.journals.Holders() {
-				e.journals.PowerCycle(h)
-			}
-			_, got := e.open()
-			require.Equal(e.t, []byte{1, 2}, got)
-		}, 1, 1, 1)
-	}
+	run(t, func(e *env) {
+		calls := &countedCalls{}
+		l := e.counted(calls)
+		require.NoError(e.t, l.Certain(ctx, e.append(l, 2, 10)))
+		require.Zero(e.t, calls.syncs.Load())
+		stop(l)
+		for _, h := range e.journals.Holders() {
+			e.journals.PowerCycle(h)
+		}
+		_, got := e.open()
+		require.Equal(e.t, []byte{1, 2}, got)
+	}, 1, 1, 1)
 }
 
 func TestSyncsStartEarlyOnlyWhileEachWriteIsFlushed(t *testing.T) {

@@ -20,7 +20,7 @@ import (
 // 16 B blob | u32 length | u32 crc | u32 generation | u16 missing shards.
 //
 // A shared record is a placed one whose bytes begin at a later page of the blob. That page follows
-// the receipt, as a u16. It needs cluster version 4.
+// the receipt, as a u16.
 const (
 	headSize   = 18
 	headFormat = 1
