@@ -154,7 +154,7 @@ func otherUser(v *client.Volume, r *client.Reservations) error {
 	for _, c := range v.Connections {
 		switch {
 		case c.Address == "" || !hasAccess(c.Host):
-		case IsIncarnation(c.Host): // a Cairn node of release 0.2.0 lets it write
+		case IsIncarnation(c.Host): // it is fenced, but its pods still run
 			return status.Errorf(codes.FailedPrecondition, "the node %s still maps the volume %s, which is no longer reserved; delete the pods that use it there", nodeOf(c.Host), v.ID)
 		default:
 			return status.Errorf(codes.FailedPrecondition, "the host %s uses the volume %s outside Kubernetes, from %s; unmap it there", c.Host, v.ID, c.Address)

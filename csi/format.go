@@ -51,13 +51,6 @@ var formats = map[string]*format{
 	},
 }
 
-// While mkfs runs, release 0.2.0 keeps a marker near the end of the device, and it formats every
-// device that has one. A marker proves nothing: data may have been written beside it since.
-const (
-	marker        = "cairn csi: this volume is being formatted and holds no data\n"
-	markerFromEnd = 512 << 10
-)
-
 // disk is what a device holds.
 type disk struct {
 	path    string
@@ -105,13 +98,6 @@ func (d *disk) change(do func(*os.File) error) error {
 }
 
 func (d *disk) sync() error { return d.change(func(*os.File) error { return nil }) }
-
-func (d *disk) eraseMarker() error {
-	return d.change(func(f *os.File) error {
-		_, err := f.WriteAt(make([]byte, len(marker)), d.bytes-markerFromEnd)
-		return err
-	})
-}
 
 // prepare makes sure that an unmounted device has a filesystem that can be mounted, and returns its
 // type. One that exists is kept, whatever its type.

@@ -52,7 +52,7 @@ const (
 	keyFormatting  keyState = 0 // the volume holds nothing but what mkfs has written
 	keyInUse       keyState = 1
 	keyIdle        keyState = 2 // of a node's plain name
-	keyInUseByName keyState = 3 // of a node's plain name, as release 0.2.0 uses volumes
+	keyInUseByName keyState = 3 // of a node's plain name, as release 0.2.0 used volumes
 	keyForeign     keyState = 4 // the key is not the driver's
 )
 

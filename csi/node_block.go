@@ -227,16 +227,6 @@ func checkAccessType(m *mapping, dir string, c *spec.VolumeCapability) error {
 	return status.Errorf(codes.AlreadyExists, "the volume %s is published as a raw device; stop its pods here first", m.Name)
 }
 
-// mappedByHand reports whether a device on this node is not the driver's. Release 0.2.0 maps by the
-// node's name as people do, but never while that name is idle.
-func (n *node) mappedByHand(m *mapping, r *client.Reservations) bool {
-	if IsIncarnation(m.Host) {
-		return false
-	}
-	h := registrant(r, m.Host)
-	return m.Host != n.ID || r.Type == "" || h.Holds && stateOf(h) != keyInUseByName
-}
-
 // unstageBlock unmaps a volume and gives it up. A device that is not the driver's stays.
 func (n *node) unstageBlock(ctx context.Context, t *turn, volume, dir string) error {
 	m, err := t.mapping(ctx, volume)
