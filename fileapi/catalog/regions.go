@@ -5,27 +5,19 @@ import (
 	"fmt"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 )
 
-// divide gives a filesystem its regions, unless it has them, is a replica, or the cluster's version is too old.
+// divide gives a filesystem its regions, unless it has them or is a replica.
 func (c *Catalog) divide(ctx context.Context, f *Filesystem) error {
 	l, err := c.Rows(f).Layout(ctx)
 	if err != nil || l.First != 0 {
-		return unlessTooEarly(err)
+		return err
 	}
 	if r, err := c.Rows(f).Replica(ctx); err != nil || r.Of != 0 {
 		return err
 	}
-	return unlessTooEarly(c.Rows(f).Divide(ctx))
-}
-
-func unlessTooEarly(err error) error {
-	if store.ReasonOf(err) == version.Reason || store.Is(err, store.KindUnknownFormat) {
-		return nil
-	}
-	return err
+	return c.Rows(f).Divide(ctx)
 }
 
 // RegionOf returns the inode numbers of the region that a directory is in.

@@ -10,7 +10,6 @@ import (
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
 )
@@ -18,12 +17,13 @@ import (
 // A filesystem from before an upgrade is reaped on a full disk, and gets its regions when there is space.
 func TestFullDiskPostponesRegions(t *testing.T) {
 	m, reaps := fsm.New(), 0
-	rejection := version.NotFinalized("command", version.V3, version.Baseline)
+	var rejection error = &store.Error{Kind: store.KindNoSpace}
 	c := New(&memstore.Faulty{Store: memstore.New(m), BeforeDo: func(_ context.Context, _, cmd []byte) error {
 		if machine.Reaps(cmd) {
 			reaps++
 		}
-		if m.Requires(cmd) == version.V3 {
+		_, op := machine.OpenMessage(cmd)
+		if op == machine.OpDivide {
 			return rejection
 		}
 		return nil

@@ -13,7 +13,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -92,11 +91,7 @@ func (c *Catalog) Restore(ctx context.Context, f *Filesystem, o RestoreOptions) 
 		}
 		return &p.Restored, nil
 	}
-	upgraded, err := p.rows.RemovalsUpgraded(ctx)
-	if err != nil {
-		return nil, err
-	}
-	r := &restoring{restorePlan: p, upgraded: upgraded, last: map[machine.Ino]store.Time{}}
+	r := &restoring{restorePlan: p, last: map[machine.Ino]store.Time{}}
 	for i := range p.trash {
 		if x := &p.trash[i]; !x.Link {
 			r.last[x.Attr.Ino] = x.Removed
@@ -111,8 +106,7 @@ func (c *Catalog) Restore(ctx context.Context, f *Filesystem, o RestoreOptions) 
 // restoring carries out a plan.
 type restoring struct {
 	*restorePlan
-	upgraded bool
-	last     map[machine.Ino]store.Time // when inodes lost their last name
+	last map[machine.Ino]store.Time // when inodes lost their last name
 }
 
 // run takes the steps in waves, level by level. In each level, recovery files follow their databases,
@@ -193,7 +187,7 @@ func (r *restoring) reasonToSkip(s *step, err error) string {
 		return reasonExists
 	case store.Is(err, store.KindNotFound):
 		return reasonGone
-	case store.Is(err, store.KindNoSpace), store.Is(err, store.KindTooLarge), store.ReasonOf(err) == version.Reason:
+	case store.Is(err, store.KindNoSpace), store.Is(err, store.KindTooLarge):
 		return err.Error()
 	}
 	return ""
@@ -210,9 +204,6 @@ func (r *restoring) take(ctx context.Context, s *step, dir machine.Ino) (made ma
 			return err
 		}
 		made = x.Attr.Ino
-		if !r.upgraded && !x.Link && dir == x.Dir && name == x.Name {
-			return r.rows.Restore(ctx, &machine.Restore{Removed: x.Removed, Ino: made})
-		}
 		return r.rows.RestoreName(ctx, &machine.RestoreName{TrashKey: x.Key(), Last: r.last[made], ToDir: dir, ToName: name, Mtime: s.mtime})
 	})
 	return made, err

@@ -42,7 +42,7 @@ type Settings struct {
 	// MaxIO is that performance mode of the EFS API, from the beginning or never. All it does is to
 	// rule out elastic throughput.
 	MaxIO bool `json:",omitempty"`
-	// NFS lets the anonymous clients that Policy allows mount over NFS. It needs cluster version 4.
+	// NFS lets the anonymous clients that Policy allows mount over NFS.
 	NFS bool `json:",omitempty"`
 	// NFSByPolicy is the owner's consent that any statement for the principal "*" may admit them.
 	NFSByPolicy bool `json:",omitempty"`

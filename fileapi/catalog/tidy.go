@@ -56,7 +56,7 @@ func (c *Catalog) tidy(ctx context.Context, f *Filesystem) (schedule.Next, error
 	return next.Or(again), err
 }
 
-// upgrade turns on the features that the cluster version allows.
+// upgrade turns on the features that a filesystem lacks when it is formatted, or when an earlier release made it.
 func (c *Catalog) upgrade(ctx context.Context, f *Filesystem) error {
 	return cmp.Or(c.divide(ctx, f), c.upgradeRemovals(ctx, f))
 }

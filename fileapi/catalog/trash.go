@@ -33,8 +33,7 @@ func (c *Catalog) SetTrash(ctx context.Context, f *Filesystem, keep time.Duratio
 	return c.Rows(f).SetTrash(ctx, &machine.SetTrash{Keep: uint64(keep.Milliseconds())})
 }
 
-// upgradeRemovals switches a filesystem to the removals of cluster version 4, unless it has them, is a
-// replica, or the cluster's version is too old.
+// upgradeRemovals switches a filesystem to the removals of cluster version 4, unless it has them or is a replica.
 func (c *Catalog) upgradeRemovals(ctx context.Context, f *Filesystem) error {
 	upgraded, err := c.Rows(f).RemovalsUpgraded(ctx)
 	if err != nil || upgraded {
@@ -44,7 +43,7 @@ func (c *Catalog) upgradeRemovals(ctx context.Context, f *Filesystem) error {
 	if store.ReasonOf(err) == machine.ReasonReadOnly {
 		return nil
 	}
-	return unlessTooEarly(err)
+	return err
 }
 
 // EmptyTrash gives the space of the trash back, soon.

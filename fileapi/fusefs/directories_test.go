@@ -194,7 +194,7 @@ func TestOpenDirectoriesKeepTheirLockAndFollowTheirParent(t *testing.T) {
 	requireParent(t, sub, here+"/c")
 }
 
-// Older releases pass no directories on.
+// The predecessor has no record of them.
 func TestASuccessorFindsTheDirectoriesThatTheKernelHas(t *testing.T) {
 	s, there := twoHosts(t)
 	here := s.server.Dir()

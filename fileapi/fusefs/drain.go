@@ -35,8 +35,7 @@ const (
 const (
 	// drainTimeout is how long the cluster gets to commit what is buffered.
 	drainTimeout = 30 * time.Second
-	// answerTimeout is how long the process gets to answer beyond that. One of an older release
-	// asks the cluster for the attribute, and one that is stopped never answers.
+	// answerTimeout is how long the process gets to answer beyond that. One that is stopped never answers.
 	answerTimeout = 3 * time.Second
 )
 
@@ -109,7 +108,7 @@ func (m *Mounted) report(ctx context.Context, name string, timeout time.Duration
 	switch {
 	case errors.Is(err, syscall.EINTR):
 		return nil, cannot(m.Dir, err, "try again")
-	case err != nil || len(value) == 0: // the process has died, or is of a release that does not know the attribute
+	case err != nil || len(value) == 0: // the process has died, or has nothing to report
 		return nil, nil
 	}
 	return store.DecodeError(value), nil

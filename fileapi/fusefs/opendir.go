@@ -23,7 +23,7 @@ import (
 // bringBackTime is how long an open waits for the move.
 const bringBackTime = 30 * time.Second
 
-// countedDir is the file handle of a directory whose opens are counted. Older releases use 0 for all.
+// countedDir is the file handle of a directory whose opens are counted. The others have 0.
 const countedDir = 1
 
 // OpenDir allows to read a directory; the kernel has checked whether the caller may.

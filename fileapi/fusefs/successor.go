@@ -19,7 +19,7 @@ type State struct {
 	// Waiting are requests of those who wait for a lock, as the kernel sent them. They get their
 	// answer from whoever goes on.
 	Waiting [][]byte
-	// Directories are those that the kernel has. Older releases do not pass them on.
+	// Directories are those that the kernel has, as far as the process has a record of them.
 	Directories []Directory `json:",omitempty"`
 }
 

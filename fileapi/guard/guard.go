@@ -93,7 +93,7 @@ func (g *Guard) Command(ctx context.Context, m *Mount, cmd []byte) ([]byte, erro
 	}
 	if o := s.Open(); o != nil { // also of a free mount, which may be confined later
 		o.Peer = m.peer()
-		o.Host = g.sessionHost(ctx, m, o.Host)
+		o.Host = catalog.SessionHost(o.Host, m.AccessPoint)
 	} else if m.Free() && s.Commit() != nil { // see room
 		return s.Bytes(), nil
 	} else if m.Free() {

@@ -72,7 +72,7 @@ func metLock(err error, l *locked) bool {
 		return false
 	}
 	b, bad := hex.DecodeString(e.Hint)
-	if bad != nil || decode(b, &l.wanted, store.KindInternal, "error") != nil { // from an older node
+	if bad != nil || decode(b, &l.wanted, store.KindInternal, "error") != nil { // a stored reply has none
 		l.wanted = nil
 	}
 	return true

@@ -29,7 +29,7 @@ type reservation struct {
 	at    store.Time
 }
 
-// reservations is the row of [Protocol.Intents] with reservationsSuffix. It needs cluster version 4.
+// reservations is the row of [Protocol.Intents] with reservationsSuffix.
 //
 // Format 1: u8 format | uvarint reservations, each uvarint began, u64 task, uvarint spans, uvarint ms.
 type reservations []reservation
@@ -109,15 +109,6 @@ func (x *reserve) apply(p *Protocol, tx store.Txn, at store.Time) ([]byte, error
 	return encode(&reached{rangeOf(tx), at, nil}), nil
 }
 
-// Reserves reports whether a command is a reservation, which needs cluster version 4.
-func Reserves(cmd []byte) bool {
-	if !Owns(cmd) {
-		return false
-	}
-	_, op := open(cmd)
-	return op == opReserve
-}
-
 // keepTurn reserves what the request wanted when a younger one overtook it, and repeats the earlier reservations.
 // An older lock is no reason: its home may be unavailable, and a reservation would make others wait for that too.
 func (c *caller) keepTurn(l *locked) {
@@ -167,8 +158,8 @@ func (c *caller) releaseTurn() {
 	c.sendReservation(&reserve{id: c.request})
 }
 
-// sendReservation sends x to the ranges of c.reserved. It ignores errors, such as that of an older cluster
-// version: the request can succeed without a reservation, and one that is left expires.
+// sendReservation sends x to the ranges of c.reserved. It ignores errors: the request can succeed
+// without a reservation, and one that is left expires.
 func (c *caller) sendReservation(x *reserve) {
 	for spans := c.reserved; len(spans) > 0; {
 		var r reached

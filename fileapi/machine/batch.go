@@ -11,7 +11,7 @@ import "github.com/cairn-storage/cairn/internal/wire"
 // done as a batch of its own then. Leases to read what is removed or renamed are recalled and not
 // waited for: see recallMoved.
 //
-// Older mounts send it by itself; current ones send a [Commit].
+// Mounts send it in a [Commit]. The logs of the first release also have it by itself.
 type Batch struct {
 	Session SessionID
 	Parts   []Part // at most MaxBatch

@@ -63,12 +63,6 @@ func (c *Client) Yield(ctx context.Context, x *Yield) error {
 	return c.Do(ctx, Root, OpYield, x, nil)
 }
 
-// Batch does what the session has done in directories that are lent to it.
-func (c *Client) Batch(ctx context.Context, x *Batch, placed ...store.Placed) (*Batched, error) {
-	var b Batched
-	return &b, c.Do(ctx, Root, OpBatch, x, &b, placed...)
-}
-
 // Reserve draws numbers for directories that are made in batches.
 func (c *Client) Reserve(ctx context.Context, x *Reserve) (*Reserved, error) {
 	var r Reserved
@@ -82,17 +76,12 @@ func (c *Client) Notices(ctx context.Context, s SessionID) (*Notices, error) {
 }
 
 // Await is [Client.Notices], but waits for up to [store.Patience] until there is something to be
-// told. If there is nothing, that was so when Await began. A node of an older version does not wait.
+// told. If there is nothing, that was so when Await began.
 func (c *Client) Await(ctx context.Context, s SessionID) (*Notices, error) {
-	b, err := c.rows.Ask(ctx, c.fs, Root.Key(), Message(QueryAwait, &AwaitNotices{AskNotices{s}}))
-	if store.Is(err, store.KindUnknownFormat) {
-		return c.Notices(ctx, s)
-	}
-	return awaited(b, err)
+	return awaited(c.rows.Ask(ctx, c.fs, Root.Key(), Message(QueryAwait, &AwaitNotices{AskNotices{s}})))
 }
 
-// AwaitLong is [Client.Await] with a patience of up to [store.MaxPatience]. A node of an older version
-// fails it with [store.KindUnknownFormat].
+// AwaitLong is [Client.Await] with a patience of up to [store.MaxPatience].
 func (c *Client) AwaitLong(ctx context.Context, s SessionID, patience time.Duration) (*Notices, error) {
 	q := &AwaitLong{AwaitNotices{AskNotices{s}}, uint32(min(patience, store.MaxPatience).Milliseconds())}
 	return awaited(c.rows.Ask(ctx, c.fs, Root.Key(), Message(QueryAwaitLong, q)))

@@ -124,7 +124,7 @@ const (
 	QuerySpaceAt  Opcode = 154
 
 	QuerySnapshots Opcode = 143
-	QueryTrash     Opcode = 144
+	// 144 listed the trash until release 0.3.0.
 
 	QueryFile   Opcode = 145
 	QueryPaths  Opcode = 146
@@ -281,7 +281,6 @@ var Queries = wire.Table[Opcode, Query]{
 		QueryBelow:     {Name: "look whether inodes are below a directory", Make: func() Query { return &AskBelow{} }},
 
 		QuerySnapshots: {Name: "list snapshots", Make: func() Query { return &AskSnapshots{} }},
-		QueryTrash:     {Name: "list trash", Make: func() Query { return &AskTrash{} }},
 
 		QueryUpgraded: {Name: "read whether removals are upgraded", Make: func() Query { return &AskUpgraded{} }},
 		QueryRemovals: {Name: "list removed names", Make: func() Query { return &AskRemovals{} }},

@@ -19,7 +19,7 @@ type AskReapDue struct{}
 func (*AskReapDue) Wire(*wire.Coder) {}
 
 // ReapDue returns the time from which [Client.Reap] may find work, or 0 if only a change can create
-// any. Nodes of release 0.2.0 do not know the query.
+// any.
 func (c *Client) ReapDue(ctx context.Context) (store.Time, error) {
 	var due ReapDue
 	err := c.ask(ctx, Root, QueryReapDue, &AskReapDue{}, &due)

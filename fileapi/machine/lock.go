@@ -1,8 +1,6 @@
 package machine
 
-import (
-	"github.com/cairn-storage/cairn/internal/wire"
-)
+import "github.com/cairn-storage/cairn/internal/wire"
 
 // LockKind says how a lock behaves. Numbers are stored.
 type LockKind uint8
@@ -54,7 +52,7 @@ func (l *Lock) Against(o *Lock) bool {
 	return (l.Write || o.Write) && related && !l.Same(o) && l.Overlaps(o)
 }
 
-// Reported returns the lock as a reply shows it. Mounts of older releases cannot decode [LockNFS].
+// Reported returns the lock as a reply shows it. To a mount, a [LockNFS] is a [LockOFD].
 func (l Lock) Reported() Lock {
 	if l.Kind == LockNFS {
 		l.Kind = LockOFD

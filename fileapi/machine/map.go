@@ -146,8 +146,8 @@ func (m *Map) Bytes() (n int) {
 }
 
 // FirstMaps is [Client.Map] for the first chunk of several files, none of them in a snapshot. It
-// returns the maps in their order, as many as fit a reply. An older release answers with
-// [store.KindUnknownFormat], and a mount that may not read one of them gets [store.KindDenied].
+// returns the maps in their order, as many as fit a reply. A mount that may not read one of them gets
+// [store.KindDenied].
 func (c *Client) FirstMaps(ctx context.Context, files []Ino) ([]Map, error) {
 	var l FirstMaps
 	err := c.ask(ctx, files[0], QueryFirstMaps, &AskFirstMaps{files}, &l)

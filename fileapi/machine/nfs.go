@@ -7,7 +7,7 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// NFS is one operation of an NFS client. It needs cluster version 4.
+// NFS is one operation of an NFS client.
 //
 // Any node may send it, under a name that is derived from the client's request, so the reply that is
 // stored under that name must be final. An operation that meets a lease therefore fails with

@@ -85,15 +85,14 @@ type AskLayout struct{}
 
 func (*AskLayout) Wire(*wire.Coder) {}
 
-// Layout returns how the filesystem's inode numbers are divided. A node of an older version fails it with
-// [store.KindUnknownFormat].
+// Layout returns how the filesystem's inode numbers are divided.
 func (c *Client) Layout(ctx context.Context) (Layout, error) {
 	var l Layout
 	err := c.ask(ctx, Root, QueryLayout, &AskLayout{}, &l)
 	return l, err
 }
 
-// Divide gives the filesystem regions, in which directories are made from now on. It needs cluster version 3.
+// Divide gives the filesystem regions, in which directories are made from now on.
 func (c *Client) Divide(ctx context.Context) error { return c.Do(ctx, Root, OpDivide, &Divide{}, nil) }
 
 // ReserveIn draws numbers for directories that are made in batches.

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/cairn-storage/cairn/internal/wire"
-	"github.com/cairn-storage/cairn/store"
 )
 
 // Remover identifies the process that removes a name, so that a restore can tell the deletions of
@@ -77,8 +76,5 @@ func (c *Client) UpgradeRemovals(ctx context.Context) error {
 func (c *Client) RemovalsUpgraded(ctx context.Context) (bool, error) {
 	var u Upgraded
 	err := c.ask(ctx, Root, QueryUpgraded, &AskUpgraded{}, &u)
-	if store.Is(err, store.KindUnknownFormat) { // a node of an older release
-		return false, nil
-	}
 	return u.Is, err
 }

@@ -7,18 +7,6 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// Restore gives an inode in the trash the name back that it had last. The directory must be
-// there: if it is in the trash too, it comes first. Unlike [RestoreName], every cluster version has it.
-type Restore struct {
-	Removed store.Time
-	Ino     Ino
-}
-
-func (x *Restore) Wire(c *wire.Coder) {
-	wire.Uvarint(c, &x.Removed)
-	wire.Uvarint(c, &x.Ino)
-}
-
 // TrashKey identifies a name in the trash.
 type TrashKey struct {
 	Removed store.Time
@@ -62,17 +50,12 @@ func (x *CopyDirectory) Wire(c *wire.Coder) {
 	c.Str(&x.Name, MaxText)
 }
 
-// Restore takes an inode out of the trash.
-func (c *Client) Restore(ctx context.Context, x *Restore) error {
-	return c.Do(ctx, Root, OpRestore, x, nil)
-}
-
-// RestoreName takes a name out of the trash. It needs cluster version 4.
+// RestoreName takes a name out of the trash.
 func (c *Client) RestoreName(ctx context.Context, x *RestoreName) error {
 	return c.Do(ctx, x.ToDir, OpRestoreName, x, nil)
 }
 
-// CopyDirectory makes a directory like another. It needs cluster version 4.
+// CopyDirectory makes a directory like another.
 func (c *Client) CopyDirectory(ctx context.Context, x *CopyDirectory) (*Attr, error) {
 	var a Attr
 	return &a, c.Do(ctx, x.Dir, OpCopyDirectory, x, &a)

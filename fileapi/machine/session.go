@@ -105,7 +105,7 @@ func (x *AskSessions) Wire(c *wire.Coder) {
 }
 
 // Touch starts a session's lease anew. Unlike a renewal it needs only the session's row, which other ranges
-// lock only when the session is overdue. It needs cluster version 4.
+// lock only when the session is overdue.
 type Touch struct{ Session SessionID }
 
 func (x *Touch) Wire(c *wire.Coder) { wire.Uvarint(c, &x.Session) }
@@ -138,7 +138,7 @@ func (r *KeptAlive) Wire(c *wire.Coder) {
 	wire.Uvarint(c, &r.Rest)
 }
 
-// KeepAlive extends a session's lease. It needs cluster version 3.
+// KeepAlive extends a session's lease.
 func (c *Client) KeepAlive(ctx context.Context, x *KeepAlive) (*KeptAlive, error) {
 	var r KeptAlive
 	return &r, c.Do(ctx, Root, OpKeepAlive, x, &r)
@@ -179,7 +179,7 @@ func (r *Protected) Wire(c *wire.Coder) {
 	wire.List(c, &r.Recalled, MaxLeases, func(n *Ino) { wire.Uvarint(c, n) })
 }
 
-// Protect extends a session's lease. It needs cluster version 4.
+// Protect extends a session's lease.
 func (c *Client) Protect(ctx context.Context, x *Protect) (*Protected, error) {
 	var r Protected
 	return &r, c.Do(ctx, Root, OpProtect, x, &r)

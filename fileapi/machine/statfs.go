@@ -11,14 +11,14 @@ import (
 // are each those of the nearest directory that limits them, or else of top. The limits are lowered
 // if a directory further up, also above top, has less room.
 //
-// For a directory that was removed or is in a snapshot, it reports on top. So does a node of an older version.
+// For a directory that was removed or is in a snapshot, it reports on top.
 func (c *Client) SpaceAt(ctx context.Context, dir, top Ino) (*Space, error) {
 	if dir == Root || dir.Past() || top.Past() {
 		return c.Space(ctx, top)
 	}
 	var s Space
 	err := c.ask(ctx, dir, QuerySpaceAt, &AskSpaceAt{dir, top}, &s)
-	if store.Is(err, store.KindUnknownFormat) || store.ReasonOf(err) == ReasonStale || store.ReasonOf(err) == ReasonAccess {
+	if store.ReasonOf(err) == ReasonStale || store.ReasonOf(err) == ReasonAccess {
 		return c.Space(ctx, top)
 	}
 	return &s, err

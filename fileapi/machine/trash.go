@@ -39,11 +39,9 @@ type Trash struct {
 	Keep uint64 // see [SetTrash]
 	List []Removal
 	End  bool // there is no more
-	// Emptied is when the trash was last emptied; 0: never, or a node of an older release has replied.
+	// Emptied is when the trash was last emptied; 0: never.
 	Emptied store.Time
 	Next    Ino // where the next range starts; 0: there is none
-
-	Detailed bool // it is the reply to AskRemovals
 }
 
 func (t *Trash) Wire(c *wire.Coder) {
@@ -53,29 +51,12 @@ func (t *Trash) Wire(c *wire.Coder) {
 		wire.Uvarint(c, &r.Dir)
 		c.Str(&r.Name, MaxName)
 		r.Attr.Wire(c)
-		if t.Detailed {
-			c.Bool(&r.Link)
-			r.Circumstances.Wire(c)
-		}
+		c.Bool(&r.Link)
+		r.Circumstances.Wire(c)
 	})
 	c.Bool(&t.End)
-	if t.Detailed {
-		wire.Uvarint(c, &t.Emptied)
-		wire.Uvarint(c, &t.Next)
-	}
-}
-
-// AskTrash is the AskRemovals of nodes before cluster version 4. It lists last names only.
-type AskTrash struct {
-	After store.Time
-	Ino   Ino
-	Max   uint32
-}
-
-func (x *AskTrash) Wire(c *wire.Coder) {
-	wire.Uvarint(c, &x.After)
-	wire.Uvarint(c, &x.Ino)
-	wire.Upto(c, &x.Max, MaxPage)
+	wire.Uvarint(c, &t.Emptied)
+	wire.Uvarint(c, &t.Next)
 }
 
 // AskRemovals lists the trash of one range from a suffix on. The rows of all ranges would have to be
@@ -94,12 +75,8 @@ func (x *AskRemovals) Wire(c *wire.Coder) {
 
 // TrashTime returns how long removed names are kept, in milliseconds. See [SetTrash].
 func (c *Client) TrashTime(ctx context.Context) (uint64, error) {
-	t := &Trash{Detailed: true}
+	t := &Trash{}
 	err := c.ask(ctx, Root, QueryRemovals, &AskRemovals{Start: Root, Max: 1}, t)
-	if store.Is(err, store.KindUnknownFormat) { // a node of an older release
-		t = &Trash{}
-		err = c.ask(ctx, Root, QueryTrash, &AskTrash{Max: 1}, t)
-	}
 	return t.Keep, err
 }
 
@@ -112,9 +89,6 @@ func (c *Client) Trash(ctx context.Context, pageSize int) (*Trash, error) {
 	all := &Trash{Next: Root}
 	for all.Next != 0 && !all.Next.Past() { // the keys of snapshots have no rows, and lead to other ranges
 		t, err := c.trashOfRange(ctx, all.Next, 0, uint32(pageSize))
-		if store.Is(err, store.KindUnknownFormat) { // a node of an older release
-			return c.lastNames(ctx, uint32(pageSize), all.Emptied)
-		}
 		if err != nil {
 			return nil, err
 		}
@@ -128,13 +102,10 @@ func (c *Client) Trash(ctx context.Context, pageSize int) (*Trash, error) {
 // TrashBeside returns at least the names that were removed since a time and whose inodes are in the region of n.
 func (c *Client) TrashBeside(ctx context.Context, n Ino, since store.Time) ([]Removal, error) {
 	layout, err := c.Layout(ctx)
-	var t *Trash
-	if err == nil {
-		t, err = c.trashOfRange(ctx, layout.Region(n), since, MaxPage)
+	if err != nil {
+		return nil, err
 	}
-	if store.Is(err, store.KindUnknownFormat) { // a node of an older release
-		t, err = c.lastNames(ctx, MaxPage, 0)
-	}
+	t, err := c.trashOfRange(ctx, layout.Region(n), since, MaxPage)
 	if err != nil {
 		return nil, err
 	}
@@ -149,32 +120,13 @@ func (c *Client) trashOfRange(ctx context.Context, start Ino, since store.Time, 
 		if len(all.List) > 0 {
 			q.From = append(all.List[len(all.List)-1].row(), 0)
 		}
-		page := &Trash{Detailed: true}
+		page := &Trash{}
 		if err := c.ask(ctx, start, QueryRemovals, q, page); err != nil {
 			return nil, err
 		}
 		if len(all.List) > 0 && page.Next != all.Next { // after a split or a merge, the pages are of different regions
 			all = &Trash{}
 			continue
-		}
-		page.List = append(all.List, page.List...)
-		all = page
-	}
-	return all, nil
-}
-
-// lastNames lists the trash with [AskTrash], whose reply does not say when it was emptied.
-func (c *Client) lastNames(ctx context.Context, pageSize uint32, emptied store.Time) (*Trash, error) {
-	all := &Trash{}
-	for !all.End {
-		q := &AskTrash{Max: pageSize}
-		if len(all.List) > 0 {
-			last := all.List[len(all.List)-1]
-			q.After, q.Ino = last.Removed, last.Attr.Ino
-		}
-		page := &Trash{Emptied: emptied}
-		if err := c.ask(ctx, Root, QueryTrash, q, page); err != nil {
-			return nil, err
 		}
 		page.List = append(all.List, page.List...)
 		all = page
@@ -194,14 +146,11 @@ func (p *LentPage) Wire(c *wire.Coder) {
 }
 
 // Flush has the mounts commit the removals that they have queued in a directory and below it, by
-// recalling their delegations. A node of an older release cannot list those; then it does nothing.
+// recalling their delegations.
 func (c *Client) Flush(ctx context.Context, top Ino) error {
 	for from := Root; ; {
 		var page LentPage
 		err := c.ask(ctx, Root, QueryLent, &AskLent{from}, &page)
-		if store.Is(err, store.KindUnknownFormat) {
-			return nil
-		}
 		if err != nil || len(page.Dirs) == 0 {
 			return err
 		}

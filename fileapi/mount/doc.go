@@ -44,8 +44,7 @@
 // A lease counts while three things are true, by the clock of this machine: the session was
 // renewed, the mount has heard of all recalls in the last two thirds of its lease, and no
 // command has an outcome that stays unknown. The machine ends a session for silence, and passes
-// over a lease that was not given back (before cluster version 4 that ends the session too), but
-// never before the mount has stopped.
+// over a lease that was not given back, but never before the mount has stopped.
 //
 // Every recall is answered. A lease that is forgotten without being given back stays listed as
 // unreturned, so the mount goes on listening; and a renewal tells of any recall that it has missed.

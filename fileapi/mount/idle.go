@@ -14,9 +14,8 @@ const idleAfter = 2 * time.Second
 
 // idleness tells whether a mount uses its leases.
 type idleness struct {
-	uses    uint64 // of the leases, when last looked at
-	since   time.Time
-	unknown time.Time // until when the cluster is taken not to know long waits
+	uses  uint64 // of the leases, when last looked at
+	since time.Time
 }
 
 // await waits for the notices of a session.
@@ -25,12 +24,8 @@ func (l *listener) await(ctx context.Context, s machine.SessionID) (*machine.Not
 	if uses := l.fs.leases.used(); uses != i.uses || l.fs.locks.waits() {
 		i.uses, i.since = uses, time.Now()
 	}
-	if patience > store.Patience && time.Since(i.since) >= idleAfter && !toCome(i.unknown) {
-		n, err := l.fs.rows.AwaitLong(ctx, s, patience)
-		if !store.Is(err, store.KindUnknownFormat) && !store.Is(err, store.KindDenied) {
-			return n, err
-		}
-		i.unknown = time.Now().Add(askAgain)
+	if patience > store.Patience && time.Since(i.since) >= idleAfter {
+		return l.fs.rows.AwaitLong(ctx, s, patience)
 	}
 	return l.fs.rows.Await(ctx, s)
 }

@@ -290,32 +290,6 @@ func TestLeasesAreTrustedFromWhenNoticesWereAskedFor(t *testing.T) {
 	})
 }
 
-// Nodes of an older version do not wait, and are asked now and then.
-func TestOlderNodesAreAskedNowAndThen(t *testing.T) {
-	bubble(t, func(t *testing.T, e *env) {
-		var asked atomic.Int64
-		a, b := e.mount(), e.mount(func(f *memstore.Faulty) {
-			f.BeforeAsk = func(_ context.Context, _, query []byte) error {
-				if _, patience := machine.Waits(query); patience > 0 {
-					asked.Add(1)
-					return store.Errorf(store.KindUnknownFormat, "test", "an older version")
-				}
-				return nil
-			}
-		})
-		f := e.create(a, "f", 0)
-		e.known(b, f.n.no)
-		before := asked.Load()
-		time.Sleep(10 * time.Second)
-		require.LessOrEqual(t, asked.Load()-before, int64(50))
-		began := time.Now()
-		_, err := a.SetAttr(ctx, &machine.SetAttr{Ino: f.n.no, Set: machine.SetMode, Mode: 0o600})
-		require.NoError(t, err)
-		require.Less(t, time.Since(began), time.Second)
-		e.done(f)
-	})
-}
-
 // A mount that does not hear of recalls, or cannot renew its session, stops using what it
 // knows before others may change that.
 func TestCutOffMountsDoNotGuess(t *testing.T) {

@@ -17,7 +17,7 @@ const (
 	// sweepEvery is how long a lease is kept that nobody uses; at most twice that.
 	sweepEvery = time.Minute
 	// deafPause is the longest delay between two questions, if there is nothing new in what
-	// nodes answer at once: those of older versions do not wait.
+	// nodes answer at once.
 	deafPause = 250 * time.Millisecond
 )
 
@@ -238,8 +238,7 @@ func (l *listener) borrow(ctx context.Context, s machine.SessionID) (granted boo
 	r, err := l.fs.rows.Delegate(ctx, &machine.Delegate{Caller: machine.Caller{Session: s, UID: t.who}, Dir: t.n})
 	switch {
 	case store.ReasonOf(err) == machine.ReasonStale, store.Is(err, store.KindNoSpace):
-	case store.Is(err, store.KindDenied), // it is confined to a directory, or to a user
-		store.Is(err, store.KindUnknownFormat): // the cluster is of an older release
+	case store.Is(err, store.KindDenied): // it is confined to a directory, or to a user
 		l.fs.leases.unlendable()
 	case err != nil:
 		return false, err

@@ -23,7 +23,7 @@ func (fs *FS) mapAhead(ctx context.Context, n machine.Ino) *machine.Map {
 	}
 	maps, err := look(ctx, fs, fs.behind.count(), func(ctx context.Context) ([]machine.Map, error) { return fs.rows.FirstMaps(ctx, files) })
 	if err != nil || len(maps) == 0 || len(maps) > len(files) {
-		if store.Is(err, store.KindUnknownFormat) || store.Is(err, store.KindDenied) {
+		if store.Is(err, store.KindDenied) {
 			fs.leases.mapSingly()
 		}
 		return nil // the query for the file alone reports what is wrong

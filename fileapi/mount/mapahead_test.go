@@ -76,22 +76,20 @@ func TestChangeOfAFileThatWasMappedAhead(t *testing.T) {
 
 func TestRejectedFirstMapsAreNotAskedForAgain(t *testing.T) {
 	const queryFirstMaps = 152
-	for _, kind := range []store.ErrKind{store.KindUnknownFormat, store.KindDenied} {
-		bubble(t, func(t *testing.T, e *env) {
-			var rejected atomic.Int64
-			dir, b := e.tree(e.mount(), 100), e.mount(func(f *memstore.Faulty) {
-				f.BeforeAsk = func(_ context.Context, _, query []byte) error {
-					if query[1] != queryFirstMaps {
-						return nil
-					}
-					rejected.Add(1)
-					return store.Errorf(kind, "test", "rejected")
+	bubble(t, func(t *testing.T, e *env) {
+		var rejected atomic.Int64
+		dir, b := e.tree(e.mount(), 100), e.mount(func(f *memstore.Faulty) {
+			f.BeforeAsk = func(_ context.Context, _, query []byte) error {
+				if query[1] != queryFirstMaps {
+					return nil
 				}
-			})
-			for i, x := range e.leasedFiles(b, dir) {
-				require.Equal(t, noise(uint64(i), 100), e.readWhole(b, x.Ino))
+				rejected.Add(1)
+				return store.Errorf(store.KindDenied, "test", "rejected")
 			}
-			require.EqualValues(t, 1, rejected.Load())
 		})
-	}
+		for i, x := range e.leasedFiles(b, dir) {
+			require.Equal(t, noise(uint64(i), 100), e.readWhole(b, x.Ino))
+		}
+		require.EqualValues(t, 1, rejected.Load())
+	})
 }

@@ -29,7 +29,6 @@ type FS struct {
 	reports  reports
 	behind   behind
 	uses     uses
-	removals removals
 	// commits counts the commands that have put buffered data into files.
 	commits atomic.Uint64
 	// serial numbers the records of open files and of waits for locks.

@@ -193,9 +193,6 @@ func (fs *FS) Remove(ctx context.Context, x *machine.Remove) (*machine.Removed, 
 		return nil, err
 	}
 	x.Open = !x.Directory
-	if x.Remover.Process != 0 && !fs.removals.upgraded(ctx, fs) {
-		x.Remover = machine.Remover{}
-	}
 	used := fs.inodes.get(fs.leases.named(x.Dir, x.Name)) != nil
 	if r, p := fs.leases.remove(x, used); p != nil {
 		if done, err := fs.behind.confirm(p); err != nil {

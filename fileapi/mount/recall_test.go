@@ -12,8 +12,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
-	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
 )
@@ -188,30 +186,6 @@ func TestUnlinkedFilesSurviveAPartition(t *testing.T) {
 		time.Sleep(time.Minute)
 		_, err = b.Attr(ctx, f.n.no)
 		require.Equal(t, machine.ReasonStale, store.ReasonOf(err))
-	})
-}
-
-// Before cluster version 4 no renewal tells of recalls.
-func TestRecallsAreAnsweredBeforeFinalization(t *testing.T) {
-	bubble(t, func(t *testing.T, e *env) {
-		unfinalized := func(f *memstore.Faulty) {
-			f.BeforeDo = func(_ context.Context, _, cmd []byte) error {
-				if fsm.New().Requires(cmd) > version.V3 {
-					return version.NotFinalized("run", version.V4, version.V3)
-				}
-				return nil
-			}
-		}
-		a, b := e.mount(unfinalized), e.mount(unfinalized)
-		db, log := e.create(b, "db", 0), e.create(b, "log", 0)
-		require.NoError(t, a.SetLock(ctx, flock(db.n.no, 1, false)))
-		e.known(a, log.n.no)
-		a.leases.forget()
-		time.Sleep(time.Minute)
-		require.Less(t, e.chmodTakes(b, log.n.no), 6*time.Second)
-		e.requireLocked(b, db.n.no)
-		e.done(db)
-		e.done(log)
 	})
 }
 

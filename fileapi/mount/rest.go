@@ -7,24 +7,14 @@ import (
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/internal/retry"
-	"github.com/cairn-storage/cairn/internal/version"
-	"github.com/cairn-storage/cairn/store"
-)
-
-// After so long a mount asks again whether the cluster knows [machine.KeepAlive] and [machine.Protect].
-const (
-	keepAliveRetry = 10 * time.Minute
-	protectRetry   = time.Minute
 )
 
 // resting lets an idle mount of a crowded filesystem renew its session seldom. By its own clock the lease
 // runs out meanwhile, so it relies on nothing until it has renewed.
 type resting struct {
-	stirred     atomic.Bool // since the last renewal began
-	asleep      atomic.Bool // the next renewal may be late
-	unknown     time.Time   // until when plain renewals are sent; of run
-	unprotected time.Time   // until when Protect is not tried; of run
-	reaping     bool        // its last reap left work; of run
+	stirred atomic.Bool // since the last renewal began
+	asleep  atomic.Bool // the next renewal may be late
+	reaping bool        // its last reap left work; of run
 }
 
 // stir has a session that rests renewed now.
@@ -41,7 +31,7 @@ func (s *session) keepAlive(ctx context.Context, x machine.Renew, former machine
 	var r *machine.Protected
 	began := time.Now()
 	err := s.renewDuring(ctx, x.Session, func(ctx context.Context, _ machine.SessionID) (err error) { // the first Protect needs other ranges
-		r, err = s.sendRenewal(ctx, &machine.Protect{KeepAlive: machine.KeepAlive{Renew: x, Idle: idle}, Replaces: former})
+		r, err = s.fs.rows.Protect(ctx, &machine.Protect{KeepAlive: machine.KeepAlive{Renew: x, Idle: idle}, Replaces: former})
 		return err
 	})
 	if err == nil && time.Since(began) >= s.fs.cfg.Lease/6 { // a plain renewal may have ended the rest
@@ -53,33 +43,6 @@ func (s *session) keepAlive(ctx context.Context, x machine.Renew, former machine
 		}
 	}
 	return r, err
-}
-
-// sendRenewal uses the newest command that the cluster knows. The older ones do not tell of recalls,
-// so the listener looks for some after each.
-func (s *session) sendRenewal(ctx context.Context, x *machine.Protect) (*machine.Protected, error) {
-	if !toCome(s.rest.unprotected) {
-		r, err := s.fs.rows.Protect(ctx, x)
-		if !unsupported(err) {
-			return r, err
-		}
-		s.rest.unprotected = time.Now().Add(protectRetry)
-	}
-	defer s.fs.listener.check()
-	if !toCome(s.rest.unknown) {
-		r, err := s.fs.rows.KeepAlive(ctx, &x.KeepAlive)
-		if !unsupported(err) {
-			return &machine.Protected{KeptAlive: *r}, err
-		}
-		s.rest.unknown = time.Now().Add(keepAliveRetry)
-	}
-	r, err := s.fs.rows.Renew(ctx, &x.Renew)
-	return &machine.Protected{KeptAlive: machine.KeptAlive{Renewed: *r}}, err
-}
-
-// unsupported reports whether a command was rejected because the cluster or a node is too old for it.
-func unsupported(err error) bool {
-	return store.ReasonOf(err) == version.Reason || store.Is(err, store.KindUnknownFormat)
 }
 
 // renewDuring keeps the session alive while f takes long, without announcing anything. In a split filesystem

@@ -4,20 +4,14 @@ import (
 	"context"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
-	"github.com/cairn-storage/cairn/internal/version"
-	"github.com/cairn-storage/cairn/store"
 )
 
-// CreateUnnamed creates and opens a file without a name, which [FS.Link] can give it. It fails with
-// [machine.ReasonSupport] until the cluster is at [version.V3].
+// CreateUnnamed creates and opens a file without a name, which [FS.Link] can give it.
 func (fs *FS) CreateUnnamed(ctx context.Context, x *machine.MakeUnnamed, flags uint32) (*machine.Attr, File, error) {
 	a, err := do(ctx, fs, false, func(ctx context.Context, s machine.SessionID) (*machine.Attr, error) {
 		x.Session = s
 		return fs.rows.MakeUnnamed(ctx, x)
 	})
-	if store.ReasonOf(err) == version.Reason || store.Is(err, store.KindUnknownFormat) {
-		err = &store.Error{Op: "create unnamed file", Kind: store.KindInvalid, Reason: machine.ReasonSupport, Err: err}
-	}
 	if err != nil {
 		return nil, nil, err
 	}

@@ -1,8 +1,6 @@
 package mount
 
 import (
-	"context"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -10,38 +8,13 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
-	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 )
 
-// gated rejects the commands of a later cluster version while it has an error.
-type gated struct {
-	store.Store
-	err atomic.Pointer[error]
-}
-
-func (g *gated) Do(ctx context.Context, ns store.NS, key, cmd []byte, placed ...store.Placed) ([]byte, error) {
-	if err := g.err.Load(); err != nil && fsm.New().Requires(cmd) != 0 {
-		return nil, *err
-	}
-	return g.Store.Do(ctx, ns, key, cmd, placed...)
-}
-
 func TestUnnamedFiles(t *testing.T) {
 	bubble(t, func(t *testing.T, e *env) {
-		gate, other := &gated{Store: e.mem}, e.mount()
-		fs, err := Open(ctx, Config{Store: gate, FS: e.ns})
-		require.NoError(t, err)
-		e.mounts = append(e.mounts, fs)
+		fs, other := e.mount(), e.mount()
 		x := &machine.MakeUnnamed{Dir: machine.Root, Mode: 0o600}
-		for _, refusal := range []error{version.NotFinalized("run", version.V3, version.Baseline), store.Errorf(store.KindUnknownFormat, "run", "old node")} {
-			gate.err.Store(&refusal)
-			_, _, err = fs.CreateUnnamed(ctx, x, unix.O_RDWR)
-			requireFails(t, err, store.KindInvalid, machine.ReasonSupport)
-		}
-		gate.err.Store(nil)
-
 		kept, f, err := fs.CreateUnnamed(ctx, x, unix.O_RDWR)
 		require.NoError(t, err)
 		dropped, g, err := fs.CreateUnnamed(ctx, x, unix.O_RDWR)

@@ -13,8 +13,7 @@ import (
 const (
 	// tellEvery is how often a mount tells which files were opened.
 	tellEvery = 10 * time.Second
-	// askAgain is after how long a mount asks again who does not want to know: a replica, or a node
-	// of an older release.
+	// askAgain is after how long a mount asks again who does not want to know: a replica.
 	askAgain = time.Hour
 )
 
@@ -67,7 +66,7 @@ func (u *uses) tell(ctx context.Context) {
 		u.Unlock()
 		h, err := u.fs.rows.Used(ctx, &machine.Used{Inos: next})
 		u.Lock()
-		if store.Is(err, store.KindDenied) || store.Is(err, store.KindUnknownFormat) {
+		if store.Is(err, store.KindDenied) {
 			h, err = &machine.Heard{Again: uint64(askAgain / time.Millisecond)}, nil
 		}
 		if err != nil {

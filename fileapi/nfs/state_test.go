@@ -25,7 +25,7 @@ func TestLocksConflictWithAllKindsOfAMount(t *testing.T) {
 			require.NoError(t, f.Lock(ctx))
 			queued := must(e.rows.SetLock(ctx, &machine.SetLock{Ino: ino, Lock: l, Wait: true}))
 			require.False(t, queued.Granted)
-			require.Equal(t, machine.LockOFD, queued.Holder.Kind, "a kind that older mounts know")
+			require.Equal(t, machine.LockOFD, queued.Holder.Kind, "a kind that mounts use")
 			require.NoError(t, f.Unlock(ctx))
 			require.Equal(t, nfserr.Denied, f.Lock(ctx), "the waiter has it now")
 			must(e.rows.SetLock(ctx, &machine.SetLock{Ino: ino, Lock: l, Unlock: true}))

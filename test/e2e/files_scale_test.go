@@ -186,7 +186,7 @@ func (fs sharedFS) fill(t *testing.T, n int) {
 		for i := first; i < min(n, first+machine.MaxBatch); i++ {
 			b.Parts = append(b.Parts, machine.Part{Command: &machine.Make{Dir: machine.Root, Name: entryName(i), Type: machine.TypeFile}})
 		}
-		_, err := rows.Batch(t.Context(), b)
+		err := rows.Do(t.Context(), machine.Root, machine.OpBatch, b, &machine.Batched{})
 		require.NoError(t, err)
 	}
 }

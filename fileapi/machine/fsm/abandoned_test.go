@@ -128,7 +128,7 @@ func TestAbandonedReservationEndsAtOnce(t *testing.T) {
 		var lossy atomic.Bool
 		lossy.Store(true)
 		e.host.sending = func(_ context.Context, _, cmd []byte) error {
-			if intent.Reserves(cmd) && lossy.Load() && reservations.Add(1) > 1 {
+			if reserves(cmd) && lossy.Load() && reservations.Add(1) > 1 {
 				return &store.Error{Kind: store.KindTimeout}
 			}
 			return nil

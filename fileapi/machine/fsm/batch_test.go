@@ -45,7 +45,7 @@ func (l *behind) file(name string) *machine.Attr {
 func (l *behind) send() (*machine.Batched, error) {
 	parts := l.parts
 	l.parts = nil
-	return l.c.Batch(ctx, &machine.Batch{Session: l.s, Parts: parts})
+	return sendBatch(l.c, &machine.Batch{Session: l.s, Parts: parts})
 }
 
 // What programs were told is what comes of it, to the nanosecond.
@@ -152,7 +152,7 @@ func TestBatchIsAllOrNothing(t *testing.T) {
 		require.Equal(t, before, e.look(machine.Root), name)
 		require.Zero(t, e.yield(other), "a batch recalls nothing")
 		if x.alone != "" {
-			_, err = e.c.Batch(ctx, &machine.Batch{Session: e.first, Parts: []machine.Part{last}})
+			_, err = sendBatch(e.c, &machine.Batch{Session: e.first, Parts: []machine.Part{last}})
 			require.Equal(t, x.alone, store.ReasonOf(err), name)
 		}
 		if x.alone == machine.ReasonRecall {
@@ -178,7 +178,7 @@ func TestBatchWithoutIterators(t *testing.T) {
 	if _, err = l.send(); err != nil {
 		require.Equal(t, machine.ReasonAlone, store.ReasonOf(err))
 		for _, p := range parts {
-			_, err = e.c.Batch(ctx, &machine.Batch{Session: e.first, Parts: []machine.Part{p}})
+			_, err = sendBatch(e.c, &machine.Batch{Session: e.first, Parts: []machine.Part{p}})
 			require.NoError(t, err)
 		}
 	}
@@ -294,4 +294,10 @@ func TestLimitedDirectoriesAreNotLent(t *testing.T) {
 	require.False(t, lent(7, sub))
 	require.True(t, lent(8, sub))
 	e.audit()
+}
+
+// sendBatch sends a batch by itself, as the logs of the first release have it.
+func sendBatch(c *machine.Client, x *machine.Batch) (*machine.Batched, error) {
+	var b machine.Batched
+	return &b, c.Do(ctx, machine.Root, machine.OpBatch, x, &b)
 }

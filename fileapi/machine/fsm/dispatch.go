@@ -210,8 +210,6 @@ func readQuery(x machine.Query, v view) (machine.Wirer, error) {
 		return readBelow(x, v)
 	case *machine.AskSnapshots:
 		return readSnapshots(x, v)
-	case *machine.AskTrash:
-		return readTrash(x, v)
 	case *machine.AskUpgraded:
 		return readUpgraded(x, v)
 	case *machine.AskRemovals:

@@ -145,7 +145,7 @@ var samples = map[machine.Opcode]machine.Wirer{
 	machine.OpFormat: &machine.Format{Mode: 0o755, UID: 1, GID: 2}, machine.OpSetLimit: &machine.SetLimit{Dir: machine.Root, Limit: machine.Usage{Bytes: 1, Inodes: 2}}, machine.OpSetUserLimit: &machine.SetUserLimit{UID: 1, Limit: machine.Usage{Bytes: 2, Inodes: 3}},
 	machine.OpEnd: &machine.End{Force: true}, machine.OpErase: &machine.Erase{From: machine.RowPlace{Col: machine.ColEntry, Ino: machine.Root, Suffix: []byte("name")}, Max: 5},
 	machine.OpTakeSnapshot: &machine.TakeSnapshot{Name: "name"}, machine.OpDeleteSnapshot: &machine.DeleteSnapshot{Name: "name"}, machine.QuerySnapshots: &machine.AskSnapshots{},
-	machine.OpSetTrash: &machine.SetTrash{Keep: 300}, machine.OpEmptyTrash: &machine.EmptyTrash{}, machine.OpRestore: &machine.Restore{Removed: 1, Ino: machine.Root + 1}, machine.QueryTrash: &machine.AskTrash{After: 1, Ino: machine.Root, Max: 2},
+	machine.OpSetTrash: &machine.SetTrash{Keep: 300}, machine.OpEmptyTrash: &machine.EmptyTrash{}, machine.OpRestore: &machine.Restore{Removed: 1, Ino: machine.Root + 1},
 	machine.OpUpgradeRemovals: &machine.UpgradeRemovals{}, machine.OpRestoreName: &machine.RestoreName{TrashKey: machine.TrashKey{Removed: 1, Ino: machine.Root + 1, Dir: machine.Root, Name: "name"}, Last: 2, ToDir: 2 * machine.Root, ToName: "new", Mtime: -3},
 	machine.OpCopyDirectory: &machine.CopyDirectory{From: 2 * machine.Root, Dir: machine.Root, Name: "name"},
 	machine.QueryUpgraded:   &machine.AskUpgraded{}, machine.QueryRemovals: &machine.AskRemovals{Start: machine.Root, From: []byte("after"), Max: 2}, machine.QueryLent: &machine.AskLent{From: machine.Root}, machine.QueryReapDue: &machine.AskReapDue{},

@@ -63,7 +63,7 @@ func TestGenerationsShareNoInodeNumbers(t *testing.T) {
 			}
 			after, err := e.c.Layout(ctx)
 			require.NoError(t, err)
-			require.Equal(t, machine.Layout{First: before.First, Split: layout == split}, after, "older mounts must be able to read it")
+			require.Equal(t, machine.Layout{First: before.First, Split: layout == split}, after, "mounts must be able to read it")
 		})
 	}
 }

@@ -5,7 +5,6 @@ import (
 
 	"github.com/cairn-storage/cairn/fileapi/intent"
 	"github.com/cairn-storage/cairn/fileapi/machine"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -132,20 +131,4 @@ func (*Machine) References(rd store.Reader, key []byte, blobs []store.BlobID) ([
 		named[i] = ok
 	}
 	return named, nil
-}
-
-var _ version.Gated = (*Machine)(nil)
-
-// Requires implements [version.Gated].
-func (*Machine) Requires(cmd []byte) version.Cluster {
-	if _, op := machine.OpenMessage(cmd); op == machine.OpNFS || needsUpgradedRemovals(cmd) || intent.Reserves(cmd) {
-		return version.V4
-	}
-	if _, op := machine.OpenMessage(cmd); op == machine.OpMakeUnnamed || op == machine.OpLinkUnnamed || op == machine.OpKeepAlive || op >= machine.OpDivide || intent.Owns(cmd) {
-		return version.V3
-	}
-	if _, op := machine.OpenMessage(cmd); op == machine.OpProtect || op == machine.OpTouch {
-		return version.V4
-	}
-	return 0
 }

@@ -7,6 +7,9 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
+// This file backfills the blob index for the chunks that the first release wrote, which had no index.
+// A new filesystem has no chunks, so its backfill ends with the first command.
+
 func applyIndexBlobs(_ *machine.IndexBlobs, c *change) (machine.Wirer, error) {
 	s, err := c.activeCompaction()
 	if err != nil || s.Indexed {

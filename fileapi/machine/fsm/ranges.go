@@ -136,16 +136,11 @@ func (*Machine) Do(ctx context.Context, call store.Call, cmd []byte) ([]byte, er
 	if intent.Owns(cmd) {
 		return call.Send(ctx, call.Key, cmd)
 	}
-	c, op := machine.OpenMessage(cmd)
+	_, op := machine.OpenMessage(cmd)
 	if op == machine.OpTouch {
 		return protocol.DoFirst(ctx, call, cmd, machine.ColSession)
 	}
 	call.Key = homeKey(call.Key)
-	if (op == machine.OpBatch || op == machine.OpCommit) && machine.InoOf(call.Key) == machine.Root { // as older mounts send all
-		if _, x, err := machine.Commands.Read(c, op); err == nil {
-			call.Key = homeKey(x.(interface{ Route() machine.Ino }).Route().Key())
-		}
-	}
 	reply, err := protocol.Do(ctx, call, cmd)
 	if err != nil && store.ReasonOf(err) == reasonSplit {
 		return reapRanges(ctx, call, op == machine.OpSweep)

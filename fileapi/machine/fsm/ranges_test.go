@@ -501,7 +501,7 @@ func TestDivideAnOldFilesystem(t *testing.T) {
 	require.Equal(t, machine.RegionSize.Key(), key(machine.Root))
 	require.Equal(t, fresh.Key(), key(fresh+1))
 	e.s.Split(e.ns, fresh.Key())
-	mkdir := &machine.Make{Caller: e.as(0), Dir: fresh, Name: "of an older mount", Type: machine.TypeDir}
+	mkdir := &machine.Make{Caller: e.as(0), Dir: fresh, Name: "with an old number", Type: machine.TypeDir}
 	require.NoError(t, e.c.Do(ctx, machine.Root, machine.OpBatch, &machine.Batch{Session: e.first, Parts: []machine.Part{{Ino: old.First, Command: mkdir}}}, &machine.Batched{}))
 	require.Equal(t, fresh, e.attr(old.First).Parent)
 	e.audit()

@@ -107,31 +107,6 @@ func onlyRemoves(cmd any) bool {
 	return false
 }
 
-// needsUpgradedRemovals reports whether a command is one of those that cluster version 4 adds for
-// removals, or has a [machine.Remover].
-func needsUpgradedRemovals(cmd []byte) bool {
-	switch c, op := machine.OpenMessage(cmd); op {
-	case machine.OpUpgradeRemovals, machine.OpRestoreName, machine.OpCopyDirectory:
-		return true
-	case machine.OpRemove, machine.OpBatch, machine.OpCommit:
-		_, x, err := machine.Commands.Read(c, op)
-		return err == nil && hasRemover(x)
-	}
-	return false
-}
-
-func hasRemover(cmd any) bool {
-	switch x := cmd.(type) {
-	case *machine.Remove:
-		return x.Remover.Process != 0
-	case *machine.Commit:
-		return hasRemover(&x.Batch)
-	case *machine.Batch:
-		return slices.ContainsFunc(x.Parts, func(p machine.Part) bool { return hasRemover(p.Command) })
-	}
-	return false
-}
-
 func applyUpgradeRemovals(_ *machine.UpgradeRemovals, c *change) (machine.Wirer, error) {
 	return nil, c.setTrash(func(t *trashTimeRec) { t.upgraded = true })
 }

@@ -7,7 +7,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -130,18 +129,4 @@ func TestTrashThatIsTurnedOffIsFreed(t *testing.T) {
 		e.setTrash(0)
 		require.Equal(t, 1, e.expireTrash())
 	})
-}
-
-func TestUpgradedRemovalsNeedVersion4(t *testing.T) {
-	known := &machine.Remove{Name: "f", Remover: machine.Remover{Process: 1}}
-	batch := machine.Batch{Parts: []machine.Part{{Command: known}}}
-	for op, x := range map[machine.Opcode]machine.Wirer{
-		machine.OpRemove: known, machine.OpBatch: &batch, machine.OpCommit: &machine.Commit{Batch: batch},
-		machine.OpUpgradeRemovals: &machine.UpgradeRemovals{}, machine.OpRestoreName: &machine.RestoreName{}, machine.OpCopyDirectory: &machine.CopyDirectory{},
-	} {
-		require.Equal(t, version.V4, New().Requires(machine.Message(op, x)))
-	}
-	for _, op := range []machine.Opcode{machine.OpRemove, machine.OpBatch, machine.OpRestore} {
-		require.Zero(t, New().Requires(machine.Message(op, samples[op])))
-	}
 }

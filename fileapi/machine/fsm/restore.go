@@ -7,20 +7,6 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-func applyRestore(x *machine.Restore, c *change) (machine.Wirer, error) {
-	row := machine.LastNameRow(x.Removed, x.Ino)
-	r, err := c.trashed(row)
-	if err != nil {
-		return nil, err
-	}
-	if r == nil {
-		return nil, notInTrash(x.Ino)
-	}
-	_, err = c.restoreAt(x.Ino, r.dir, r.name)
-	c.delete(machine.ColTrash, c.layout.Region(x.Ino), row)
-	return nil, err
-}
-
 func notInTrash(n machine.Ino) error {
 	return machine.Refuse(store.KindNotFound, machine.ReasonName, "%v in the trash", n)
 }

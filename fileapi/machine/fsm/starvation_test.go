@@ -14,7 +14,6 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/intent"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/internal/retry"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -61,6 +60,12 @@ func (e *ranged) contested() (machine.SessionID, func(int)) {
 	}
 }
 
+// reserves reports whether a command is a reservation of package intent.
+func reserves(cmd []byte) bool {
+	const opReserve = 7
+	return intent.Owns(cmd) && cmd[2] == opReserve
+}
+
 func within(t *testing.T, limit time.Duration) context.Context {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	t.Cleanup(cancel)
@@ -71,7 +76,7 @@ func TestRenewalsDoNotWaitForReadersOfTheSession(t *testing.T) {
 	atEachPace(t, func(t *testing.T, e *ranged, step time.Duration) {
 		e.host.skew = map[string]time.Duration{string(e.a.Key()): time.Minute}
 		e.host.sending = func(_ context.Context, _, cmd []byte) error {
-			assert.LessOrEqual(t, New().Requires(cmd), version.V3)
+			assert.False(t, reserves(cmd))
 			return nil
 		}
 		holder, tryLock := e.contested()
@@ -217,10 +222,9 @@ func TestReadersStarveNoWriter(t *testing.T) {
 		reserved := 0
 		e.host.mu.Lock()
 		e.host.sending = func(_ context.Context, _, cmd []byte) error {
-			if !intent.Reserves(cmd) {
+			if !reserves(cmd) {
 				return nil
 			}
-			assert.Equal(t, version.V4, New().Requires(cmd))
 			reserved++
 			if reserved > 1 {
 				return &store.Error{Kind: store.KindTimeout}

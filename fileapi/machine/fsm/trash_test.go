@@ -30,7 +30,7 @@ func (e *env) lookup(name string) machine.Ino {
 }
 
 func (e *env) restore(r *machine.Removal) error {
-	return e.c.Restore(ctx, &machine.Restore{Removed: r.Removed, Ino: r.Attr.Ino})
+	return e.c.Do(ctx, machine.Root, machine.OpRestore, &machine.Restore{Removed: r.Removed, Ino: r.Attr.Ino}, nil)
 }
 
 // reapLater reaps when all sessions have said what is open.

@@ -5,29 +5,19 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-func readTrash(x *machine.AskTrash, v view) (machine.Wirer, error) {
-	return v.trashPage(nil, nil, machine.LastNameRow(x.After, x.Ino+1), int(x.Max), false)
-}
-
-func readRemovals(x *machine.AskRemovals, v view) (machine.Wirer, error) {
-	end := v.rd.RangeEnd()
-	out, err := v.trashPage(x.Start.Key(), end, x.From, int(x.Max), true)
-	if err == nil && len(end) > 0 {
-		out.Next = machine.InoOf(end)
-	}
-	return out, err
-}
-
-// trashPage lists the regions with keys from lower to upper.
-func (v view) trashPage(lower, upper, from []byte, most int, detailed bool) (*machine.Trash, error) {
+func readRemovals(q *machine.AskRemovals, v view) (machine.Wirer, error) {
 	t, err := v.trashTime()
 	if err != nil {
 		return nil, err
 	}
-	out := &machine.Trash{Keep: t.keep, End: true, Emptied: t.emptied, Detailed: detailed}
+	out := &machine.Trash{Keep: t.keep, End: true, Emptied: t.emptied}
+	end := v.rd.RangeEnd()
+	if len(end) > 0 {
+		out.Next = machine.InoOf(end)
+	}
 	size := 0
-	return out, v.mergeRegions(machine.ColTrash, lower, upper, from, func(suffix, value []byte) (bool, error) {
-		if len(out.List) == most || size > machine.PageBytes {
+	return out, v.mergeRegions(machine.ColTrash, q.Start.Key(), end, q.From, func(suffix, value []byte) (bool, error) {
+		if len(out.List) == int(q.Max) || size > machine.PageBytes {
 			out.End = false
 			return true, nil
 		}
@@ -36,7 +26,7 @@ func (v view) trashPage(lower, upper, from []byte, most int, detailed bool) (*ma
 			return true, err
 		}
 		x := machine.Removal{Removed: store.Time(suffix64(suffix, 0)), Dir: r.dir, Name: r.name, Link: isLinkRow(suffix)}
-		if t.over(x.Removed) || x.Link && !detailed {
+		if t.over(x.Removed) {
 			return false, nil
 		}
 		n, err := v.inode(machine.InoOf(suffix[8:]))

@@ -9,7 +9,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
-	"github.com/cairn-storage/cairn/store"
 )
 
 // trashNew creates a file and removes it a little later than all before.
@@ -92,36 +91,6 @@ func TestTrashIsListedOnceWhileRangesChange(t *testing.T) {
 			}
 		}
 	}
-}
-
-// olderRanges refuses AskRemovals from a key on, as the nodes of an earlier release do.
-type olderRanges struct {
-	store.Rows
-	from machine.Ino
-}
-
-func (o olderRanges) Ask(ctx context.Context, ns store.NS, key, query []byte) ([]byte, error) {
-	if _, op := machine.OpenMessage(query); op == machine.QueryRemovals && machine.InoOf(key) >= o.from {
-		return nil, &store.Error{Kind: store.KindUnknownFormat}
-	}
-	return o.Rows.Ask(ctx, ns, key, query)
-}
-
-func TestTrashIsListedByOlderNodes(t *testing.T) {
-	inRanges(t, func(t *testing.T, e *ranged) {
-		want := e.fillTrash(15)
-		for _, from := range []machine.Ino{machine.Root, e.a, e.b} {
-			c := machine.NewClient(olderRanges{e.s, from}, e.ns)
-			require.Equal(t, want, trashNames(t, c, 2))
-			keep, err := c.TrashTime(ctx)
-			require.NoError(t, err)
-			require.EqualValues(t, time.Hour.Milliseconds(), keep)
-		}
-		require.NoError(t, e.c.EmptyTrash(ctx))
-		trash, err := machine.NewClient(olderRanges{e.s, e.a}, e.ns).Trash(ctx, 2)
-		require.NoError(t, err)
-		require.NotZero(t, trash.Emptied)
-	})
 }
 
 // An operator may split at the middle of all keys, where the numbers of snapshots begin.

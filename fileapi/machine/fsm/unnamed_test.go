@@ -6,23 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/fileapi/machine"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 )
-
-func TestCommandsThatNeedV3(t *testing.T) {
-	for op := range machine.Commands.Kinds {
-		var want version.Cluster
-		switch op {
-		case machine.OpMakeUnnamed, machine.OpLinkUnnamed, machine.OpKeepAlive, machine.OpDivide, machine.OpReserveIn, machine.OpSurvey, machine.OpTidy, machine.OpConclude:
-			want = version.V3
-		case machine.OpProtect, machine.OpTouch, machine.OpUpgradeRemovals, machine.OpRestoreName, machine.OpCopyDirectory, machine.OpNFS:
-			want = version.V4
-		}
-		require.Equal(t, want, New().Requires(machine.Message(op, samples[op])), machine.Commands.Kinds[op].Name)
-	}
-	require.Zero(t, New().Requires(nil))
-}
 
 func (e *env) unnamed(dir machine.Ino, data string) machine.Ino {
 	a, err := e.c.MakeUnnamed(ctx, &machine.MakeUnnamed{Caller: e.as(7), Dir: dir, Mode: 0o666, Umask: 0o022})
