@@ -32,7 +32,7 @@ func TestRestoredFilesAreSeen(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, l.List, 1)
 	require.Eventually(t, func() bool {
-		err = rows.Restore(t.Context(), &machine.Restore{Removed: l.List[0].Removed, Ino: l.List[0].Attr.Ino})
+		err = rows.RestoreName(t.Context(), inPlace(&l.List[0]))
 		return store.ReasonOf(err) != machine.ReasonRecall
 	}, time.Minute, 10*time.Millisecond)
 	require.NoError(t, err)
@@ -66,7 +66,7 @@ func TestRestoredDirectoriesAreSeenWhileTheRemovedOnesAreOpen(t *testing.T) {
 				at := slices.IndexFunc(l.List, func(e machine.Removal) bool { return e.Attr.Type == machine.TypeDir })
 				require.GreaterOrEqual(t, at, 0)
 				require.Eventually(t, func() bool {
-					err = rows.Restore(t.Context(), &machine.Restore{Removed: l.List[at].Removed, Ino: l.List[at].Attr.Ino})
+					err = rows.RestoreName(t.Context(), inPlace(&l.List[at]))
 					return store.ReasonOf(err) != machine.ReasonRecall
 				}, time.Minute, 10*time.Millisecond)
 				require.NoError(t, err)
@@ -77,4 +77,9 @@ func TestRestoredDirectoriesAreSeenWhileTheRemovedOnesAreOpen(t *testing.T) {
 			}
 		})
 	}
+}
+
+// inPlace returns the command that gives an inode its last name back.
+func inPlace(r *machine.Removal) *machine.RestoreName {
+	return &machine.RestoreName{TrashKey: r.Key(), Last: r.Removed, ToDir: r.Dir, ToName: r.Name}
 }

@@ -124,7 +124,7 @@ const (
 	QuerySpaceAt  Opcode = 154
 
 	QuerySnapshots Opcode = 143
-	// 144 listed the trash until release 0.3.0.
+	// 144 is reserved: it listed the trash for nodes before 0.3.0.
 
 	QueryFile   Opcode = 145
 	QueryPaths  Opcode = 146
