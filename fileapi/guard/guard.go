@@ -32,6 +32,7 @@ type Guard struct {
 	used      remembered[use]
 	blobs     remembered[blob]
 	unlimited remembered[string] // accounts that had no quota within quotaGrace
+	outdated  remembered[uint64] // clients that are mounts of an unsupported release
 }
 
 // New returns a guard of the filesystems in a store, which are in a region to AWS's clients.
@@ -81,6 +82,9 @@ func (g *Guard) Command(ctx context.Context, m *Mount, cmd []byte) ([]byte, erro
 	if machine.Administrative(cmd) {
 		return nil, denied("run command", "a mount cannot create, limit or delete filesystems; use `cairn fs`")
 	}
+	if err := g.checkRelease(ctx, m, cmd); err != nil {
+		return nil, err
+	}
 	if m.Free() && m.Limit == 0 && !machine.OpensSession(cmd) {
 		return cmd, nil
 	}
@@ -121,6 +125,9 @@ func (g *Guard) room(ctx context.Context, m *Mount, s *machine.Sent) error {
 // Query returns a query of a mount as it is to be asked, or refuses it. The reply goes to
 // answered before the mount gets it.
 func (g *Guard) Query(ctx context.Context, m *Mount, query []byte) (q []byte, answered func(reply []byte) error, err error) {
+	if err := g.rejectOutdated(m, ofOperation); err != nil {
+		return nil, nil, err
+	}
 	if m.Free() {
 		return query, func([]byte) error { return nil }, nil
 	}

@@ -37,6 +37,13 @@ func (r *remembered[K]) has(k K) bool {
 	return ok && (until.IsZero() || time.Now().Before(until))
 }
 
+func (r *remembered[K]) remove(k K) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	delete(r.now, k)
+	delete(r.old, k)
+}
+
 func (r *remembered[K]) keepLocked(k K, until time.Time) {
 	if r.now == nil || len(r.now) >= kept {
 		r.now, r.old = map[K]time.Time{}, r.now
