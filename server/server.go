@@ -12,6 +12,7 @@ import (
 	"github.com/cairn-storage/cairn/account/api/cloudtrail"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/kms"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/internal/egress"
 	"github.com/cairn-storage/cairn/internal/forwarded"
 	"github.com/cairn-storage/cairn/internal/retry"
@@ -25,6 +26,7 @@ import (
 	"github.com/cairn-storage/cairn/server/inspect"
 	"github.com/cairn-storage/cairn/server/keyguard"
 	"github.com/cairn-storage/cairn/server/offsite"
+	"github.com/cairn-storage/cairn/server/olddata"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -53,6 +55,7 @@ type Server struct {
 
 	// In start order; nil if disabled or not started.
 	stopSavingIAM func()
+	stopMigrating func()
 	rootKeys      *keyguard.Guard
 	inspector     *inspect.Inspector
 	console       *console.Console
@@ -132,6 +135,7 @@ func (s *Server) start(ctx context.Context) error {
 			return fmt.Errorf("access key of the root account: %w", err)
 		}
 	}
+	s.migrate(ctx)
 	// The audit log precedes everything that it records, monitoring follows the services
 	// that it reports on, and the S3 listener carries the APIs of all the others.
 	startAudit := func() error { return s.startAudit(ctx) }
@@ -150,6 +154,32 @@ func (s *Server) start(ctx context.Context) error {
 	}
 	s.node.AddToReport(s.report)
 	return s.emit(Ready)
+}
+
+// migrationWait is how long the start waits for the migration of old data.
+const migrationWait = 10 * time.Second
+
+// migrate migrates old data. If that takes long, as without a quorum, it goes on while the services run.
+func (s *Server) migrate(ctx context.Context) {
+	cfg := olddata.Config{
+		EachName: s.node.Root().View().EachName, Files: catalog.New(s.cfg.Engine.Store(), s.cfg.Logger),
+		IAM: s.iam, Region: s.cfg.Settings.Region, Logger: s.cfg.Logger,
+	}
+	life, cancel := context.WithCancel(context.Background())
+	done := make(chan struct{})
+	s.stopMigrating = func() {
+		cancel()
+		<-done
+	}
+	go func() {
+		defer close(done)
+		olddata.Migrate(life, cfg)
+	}()
+	select {
+	case <-done:
+	case <-ctx.Done():
+	case <-time.After(migrationWait):
+	}
 }
 
 // onceAvailable repeats a step of the start while the metadata is unavailable. After a power loss the
@@ -272,6 +302,9 @@ func (s *Server) Close() error {
 	}
 	if s.admin != nil {
 		errs = append(errs, s.admin.Close())
+	}
+	if s.stopMigrating != nil {
+		s.stopMigrating()
 	}
 	s.rootKeys.Close()
 	s.stopSavingIAM()

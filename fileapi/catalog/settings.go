@@ -21,8 +21,8 @@ type Settings struct {
 	// Formerly is a mode that was noted when none had limits. It means nothing, so that nobody's
 	// filesystem became slower.
 	Formerly string `json:"Throughput,omitempty"`
-	// Policy is the filesystem's resource policy; see package guard. FormerPolicy is the text of one
-	// that was put when there were only accounts. At most one of them is there.
+	// Policy is the filesystem's resource policy; see package guard. FormerPolicy is the text of a
+	// legacy one, until server/olddata has migrated it. At most one of them is there.
 	Policy       *iam.ResourcePolicy `json:"ResourcePolicy,omitempty"`
 	FormerPolicy string              `json:"Policy,omitempty"`
 	AccessPoints []AccessPoint       `json:",omitempty"`

@@ -19,6 +19,9 @@ import (
 // maxPolicy is the length of the longest policy, in bytes.
 const maxPolicy = catalog.MaxPolicy
 
+// noAccount is in ARNs that lack their account's number. A Deny with such an ARN would never apply.
+const noAccount = ":000000000000:"
+
 // filePolicy is a filesystem's policy on the wire.
 type filePolicy struct{ FileSystemId, Policy string }
 
@@ -73,7 +76,7 @@ func putPolicy(q *request) (any, error) {
 	if err := q.checkLockout(f, p); err != nil && !in.BypassPolicyLockoutSafetyCheck {
 		return nil, err
 	}
-	if strings.Contains(in.Policy, guard.FormerAccount) {
+	if strings.Contains(in.Policy, noAccount) {
 		return nil, invalidPolicy("An ARN must contain the account number, as in %s.", f.ARN(q.cfg.Region))
 	}
 	return filePolicy{f.ID(), in.Policy}, q.setPolicy(f, bound)

@@ -1,12 +1,14 @@
 package guard
 
 import (
+	"errors"
 	"maps"
 	"slices"
 
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/iam/policy"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // The actions of mounts.
@@ -34,7 +36,7 @@ type Resource struct {
 	*catalog.Filesystem
 	region   string
 	settings *catalog.Settings
-	policy   *policy.Policy // nil: it has none, or a former one
+	policy   *policy.Policy // nil: it has none
 	tags     iam.Keys
 }
 
@@ -51,18 +53,8 @@ func ResourceOf(f *catalog.Filesystem, region string) (*Resource, error) {
 	return r, err
 }
 
-// Policy returns the filesystem's policy; nil if it has none. Of a former one it returns what that
-// says of the accounts given.
-func (r *Resource) Policy(accounts []iam.Account) (*policy.Policy, error) {
-	if r.settings.FormerPolicy == "" {
-		return r.policy, nil
-	}
-	var points []string
-	for _, p := range r.settings.AccessPoints {
-		points = append(points, p.ID)
-	}
-	return r.translate(accounts, points)
-}
+// Policy returns the filesystem's policy; nil if it has none.
+func (r *Resource) Policy([]iam.Account) (*policy.Policy, error) { return r.policy, nil }
 
 // Keys returns the condition keys that the filesystem gives every request.
 func (r *Resource) Keys() iam.Keys { return maps.Clone(r.tags) }
@@ -78,18 +70,24 @@ func (r *Resource) Request(who *iam.Identity, action, accessPoint string) (q iam
 		}
 		return q, nil
 	}
+	if r.settings.FormerPolicy != "" {
+		return q, r.legacyPolicyError()
+	}
 	keys.Set(KeyMountTarget, "true")
-	var points []string
 	if accessPoint != "" {
-		points = append(points, accessPoint)
 		keys.Set(KeyAccessPoint, r.AccessPointARN(r.region, accessPoint))
 	}
-	switch {
-	case r.settings.FormerPolicy != "": // it was put to decide alone, also for the owner and for root
-		q.PolicyRules = true
-		q.Policy, err = r.translate([]iam.Account{{Name: who.DisplayName, CanonicalID: who.CanonicalID}}, points)
-	case who != nil && who.Root(): // who backs up and restores
+	if who != nil && who.Root() { // who backs up and restores
 		q.Granted = policy.AllowAccount
 	}
-	return q, err
+	return q, nil
+}
+
+// legacyPolicyError rejects access to the files while a legacy policy has not been migrated; see server/olddata.
+func (r *Resource) legacyPolicyError() error {
+	return &store.Error{
+		Op: "authorize", Kind: store.KindDenied, Reason: iam.ReasonUnauthorized, Resource: r.Name,
+		Err:  errors.New("the filesystem has a legacy policy that is not migrated yet"),
+		Hint: "if `cairn status` shows a quorum, replace the policy with `aws efs put-file-system-policy`",
+	}
 }

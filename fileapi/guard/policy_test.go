@@ -90,35 +90,18 @@ func TestPolicies(t *testing.T) {
 	}
 }
 
-// A policy that was stored when there were only accounts allows them what it did, and no more.
-func TestFormerPolicies(t *testing.T) {
+func TestLegacyPolicyAdmitsNoMount(t *testing.T) {
 	w := newWorld(t, toA)
-	bob, owner, root, bare := w.Root("bob"), w.Root("alice"), w.Root(iam.RootAccount), w.User("bob", iamtest.Inline())
-	const all, none, point = "mwr/mwr", "/", `{"elasticfilesystem:AccessPointArn":"arn:aws:elasticfilesystem:us-east-1:000000000000:access-point/fsap-a"}`
-	for _, x := range []struct{ statements, bob, owner, root string }{
-		{everybody, all, all, all},
-		{`{"Effect":"Allow","Principal":{"AWS":"*"},"Action":"elasticfilesystem:ClientMount"}`, "m/m", "m/m", "m/m"},
-		{`{"Effect":"Allow","Principal":{"AWS":"arn:aws:iam::000000000000:user/alice"},"Action":"*"}`, none, all, none},
-		{`{"effect":"Allow","principal":{"aws":["root","arn:aws:iam::000000000000:user/bob"]},"action":"*mount","resource":"*"}`, "m/m", none, "m/m"},
-		{everybody + `,{"Effect":"Deny","Principal":"bob","Action":["elasticfilesystem:ClientRootAccess"],"Resource":"*:0000*"}`, "mw/mw", all, all},
-		{everybody + `,{"Effect":"Deny","Principal":"*","Action":"*","Condition":{"Bool":{"aws:SecureTransport":"false"}}}`, all, all, all},
-		{everybody + `,{"Effect":"Deny","Principal":"*","Action":"*","Condition":{"Bool":{"aws:SecureTransport":"true"}}}`, none, none, none},
-		{everybody + `,{"Effect":"Deny","Principal":["bob"],"Action":"*","Condition":{"ArnLike":{"elasticfilesystem:AccessPointArn":"*"}}}`, "mwr/", all, all},
-		{`{"Effect":"Allow","Principal":"*","Action":"*","Resource":"arn:aws:elasticfilesystem:*:file-system/fs-x"}`, none, none, none},
-		{`{"Effect":"Allow","Principal":"*","Action":"*","Resource":"` + w.fs.ARN(region) + `"}`, none, none, none},
-		{`{"Effect":"Allow","Principal":"` + w.Identity(bob).CanonicalID + `","Action":"*","Condition":{"StringEquals":` + point + `}}`, "/mwr", none, none},
-	} {
-		w.change(func(s *catalog.Settings) { s.FormerPolicy = document(x.statements) })
-		require.Equal(t, []string{x.bob, x.owner, x.root, none}, []string{w.rights(bob), w.rights(owner), w.rights(root), w.rights(bare)}, x.statements)
+	_, mounted := w.mount("")
+	w.change(func(s *catalog.Settings) { s.FormerPolicy = document(everybody) })
+	for _, account := range []string{"alice", "bob", iam.RootAccount} {
+		require.Equal(t, "/", w.rights(w.Root(account)), account)
 	}
-
-	accounts, err := w.IAM.Accounts(t.Context())
-	require.NoError(t, err)
-	r, err := ResourceOf(w.fs, region)
-	require.NoError(t, err)
-	p, err := r.Policy(accounts)
-	require.NoError(t, err)
-	require.Equal(t, []policy.Principal{{Type: policy.AWS, Name: bob.ARN}}, p.Outlines()[0].Principals)
+	require.True(t, store.Is(w.guard.Review(t.Context(), mounted, origin()), store.KindDenied))
+	_, _, err := w.guard.Enter(t.Context(), w.alice, origin(), "home", "")
+	require.ErrorContains(t, err, "put-file-system-policy")
+	_, _, err = w.guard.Enter(t.Context(), w.Identity(w.Root("bob")), origin(), "home", "")
+	require.Equal(t, hidden("home"), err)
 }
 
 // What a mount was allowed under one grant is not remembered under the next, but its session stays its own.

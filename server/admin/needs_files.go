@@ -5,7 +5,6 @@ import (
 	"strconv"
 
 	"github.com/cairn-storage/cairn/account/iam"
-	"github.com/cairn-storage/cairn/account/iam/policy"
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/guard"
@@ -31,9 +30,6 @@ func (c *check) askEFS(f *catalog.Filesystem, accessPoint string, actions ...str
 		q, err := resource.Request(c.who, action, accessPoint)
 		if err != nil {
 			return err
-		}
-		if q.PolicyRules && c.Named { // a policy of the first release names only who may mount
-			q.Granted = policy.AllowAccount
 		}
 		if err := c.ask(q); err != nil {
 			return err

@@ -102,7 +102,7 @@ func (r *restorer) filesystemProtection(ctx context.Context, from *catalog.Files
 	if err != nil && !store.Is(err, store.KindNotFound) {
 		return nil, err
 	}
-	// A former policy denies whatever it does not allow.
+	// A legacy policy denies whatever it does not allow, and no migration reaches the one in a point.
 	d := denials{kind: policy.OfFilesystem, actions: "elasticfilesystem:Client*", failed: old.FormerPolicy+latest.FormerPolicy != ""}
 	d.rename = func(resource string) string {
 		if strings.HasSuffix(resource, "/"+from.ID()) || policy.Match(resource, from.ARN(r.Region)) {

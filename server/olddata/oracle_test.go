@@ -1,4 +1,4 @@
-package guard
+package olddata_test
 
 import (
 	"encoding/json"
@@ -9,16 +9,34 @@ import (
 
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/iam/policy"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/guard"
 	"github.com/cairn-storage/cairn/store"
 )
 
-// A former policy is one that was put when there were only accounts. It is in a dialect: accounts
-// go by their names, every ARN has the account 000000000000, and wildcards match across the parts
-// of an ARN. It is never evaluated as it stands. [Resource.translate] works out what each statement
-// comes to for this filesystem, and says that in the language of IAM.
+// This file is how release 0.3.0 evaluated a legacy policy. Migrated policies are compared with it.
 
-// FormerAccount is what stands for the account in the ARNs of a former policy.
-const FormerAccount = ":000000000000:"
+var clientActions = []string{guard.ActionMount, guard.ActionWrite, guard.ActionRoot}
+
+type oracle struct {
+	*catalog.Filesystem
+	text string
+}
+
+func (r *oracle) request(who *iam.Identity, action, accessPoint string) (q iam.Request, err error) {
+	keys := iam.Keys{}.Set(guard.KeyMountTarget, "true")
+	var points []string
+	if accessPoint != "" {
+		points = append(points, accessPoint)
+		keys.Set(guard.KeyAccessPoint, r.AccessPointARN(region, accessPoint))
+	}
+	q = iam.Request{Action: action, Resource: r.ARN(region), Owner: r.Owner, Keys: keys, PolicyRules: true}
+	q.Policy, err = r.translate([]iam.Account{{Name: who.DisplayName, CanonicalID: who.CanonicalID}}, points)
+	return q, err
+}
+
+// formerAccount is what stands for the account in the ARNs of a former policy.
+const formerAccount = ":000000000000:"
 
 type formerStatement struct {
 	Effect    string
@@ -53,9 +71,9 @@ func (p *formerPrincipals) UnmarshalJSON(b []byte) error {
 
 // translate returns what the former policy says of some accounts that come through some access
 // points, or through none; nil if it says nothing.
-func (r *Resource) translate(accounts []iam.Account, points []string) (*policy.Policy, error) {
+func (r *oracle) translate(accounts []iam.Account, points []string) (*policy.Policy, error) {
 	var former struct{ Statement list[formerStatement] }
-	if err := json.Unmarshal([]byte(r.settings.FormerPolicy), &former); err != nil {
+	if err := json.Unmarshal([]byte(r.text), &former); err != nil {
 		return nil, store.Errorf(store.KindCorrupt, "read policy of "+r.ID(), "%w", err)
 	}
 	var statements []string
@@ -71,7 +89,7 @@ func (r *Resource) translate(accounts []iam.Account, points []string) (*policy.P
 }
 
 // translated returns a statement in JSON; empty if it applies to nothing.
-func (r *Resource) translated(s *formerStatement, accounts []iam.Account, points []string) string {
+func (r *oracle) translated(s *formerStatement, accounts []iam.Account, points []string) string {
 	principals := s.Principal.among(accounts)
 	actions := slices.DeleteFunc(slices.Clone(clientActions), func(action string) bool {
 		return !slices.ContainsFunc(s.Action, func(a string) bool { return like(strings.ToLower(a), strings.ToLower(action)) })
@@ -85,19 +103,19 @@ func (r *Resource) translated(s *formerStatement, accounts []iam.Account, points
 		var through []string
 		for _, id := range points {
 			if s.holds(r.formerARN("access-point/" + id)) {
-				through = append(through, r.AccessPointARN(r.region, id))
+				through = append(through, r.AccessPointARN(region, id))
 			}
 		}
 		if len(through) == 0 {
 			return ""
 		}
-		condition = fmt.Sprintf(`,"Condition":{"StringEquals":{%q:%s}}`, KeyAccessPoint, encode(through))
+		condition = fmt.Sprintf(`,"Condition":{"StringEquals":{%q:%s}}`, guard.KeyAccessPoint, encode(through))
 	}
 	return fmt.Sprintf(`{"Effect":%q,"Principal":{"AWS":%s},"Action":%s,"Resource":"*"%s}`, s.Effect, encode(principals), encode(actions), condition)
 }
 
-func (r *Resource) formerARN(resource string) string {
-	return "arn:aws:elasticfilesystem:" + r.region + FormerAccount + resource
+func (r *oracle) formerARN(resource string) string {
+	return "arn:aws:elasticfilesystem:" + region + formerAccount + resource
 }
 
 // among returns the ARNs of the accounts that are named, or "*".
