@@ -21,8 +21,8 @@ type Settings struct {
 	// Formerly is a mode that was noted when none had limits. It means nothing, so that nobody's
 	// filesystem became slower.
 	Formerly string `json:"Throughput,omitempty"`
-	// Policy is the filesystem's resource policy; see package guard. FormerPolicy is the text of one
-	// that was put when there were only accounts. At most one of them is there.
+	// Policy is the filesystem's resource policy; see package guard. FormerPolicy is the text of a
+	// legacy one, until server/olddata has migrated it. At most one of them is there.
 	Policy       *iam.ResourcePolicy `json:"ResourcePolicy,omitempty"`
 	FormerPolicy string              `json:"Policy,omitempty"`
 	AccessPoints []AccessPoint       `json:",omitempty"`
@@ -42,7 +42,7 @@ type Settings struct {
 	// MaxIO is that performance mode of the EFS API, from the beginning or never. All it does is to
 	// rule out elastic throughput.
 	MaxIO bool `json:",omitempty"`
-	// NFS lets the anonymous clients that Policy allows mount over NFS. It needs cluster version 4.
+	// NFS lets the anonymous clients that Policy allows mount over NFS.
 	NFS bool `json:",omitempty"`
 	// NFSByPolicy is the owner's consent that any statement for the principal "*" may admit them.
 	NFSByPolicy bool `json:",omitempty"`
