@@ -238,14 +238,15 @@ test)
 	CGO_ENABLED=1 step build-race compile -race "${core[@]}"
 	static_checks
 	wait
+	# Steps that mostly wait come first, so that both cores are busy until the end.
 	{
 		step cluster without "$areas" gotest -parallel=4 ./test/cluster
 		step console without "$areas" gotest -parallel=2 ./test/console
+		step unit-late without "$areas" gotest "${late[@]}"
 	} &
 	{
-		step race short_race
 		step compat without "$areas" gotest -parallel=4 ./test/compat
-		step unit-late without "$areas" gotest "${late[@]}"
+		step race short_race
 	} &
 	step unit without "$areas" gotest $(except "${clusters[@]}" "${late[@]}")
 	wait

@@ -26,7 +26,7 @@ lanes=3
 unshare --net true 2>/dev/null || lanes=1
 
 # The longest tests start first, so that none of them runs alone at the end.
-longest='^Test(ChaosCommand|Kill|Clients|VolumeClients|S3Scripts|AWSScripts)$'
+longest='^Test(ChaosCommand|Kill|Clients|VolumeClients|S3Scripts|AWSScripts|ZoneAndNodeAreLost)$'
 # These tests check rates, latencies and timeouts, so each runs alone, after the others.
 alone='^Test(CSITakeover|Files|NFSGuest|PackageUnderSystemd|VolumeLimits|VolumeMapFaults|RollingUpgrade)$'
 names=$(cat)

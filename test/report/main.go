@@ -2,7 +2,7 @@
 //
 //	go test -v ./... | report -total PACKAGES -skips FILE
 //
-// It prints a numbered line for each package, and the logs of tests that failed or did not end.
+// It prints a numbered line for each package with its slow tests, and the logs of tests that failed or did not end.
 // It appends each skipped test to FILE, with the reason. Its exit status says nothing about the tests.
 package main
 
@@ -35,7 +35,7 @@ func main() {
 
 var (
 	testBegins  = regexp.MustCompile(`^=== (?:RUN|PAUSE|CONT|NAME) *(\S*)`)
-	testEnds    = regexp.MustCompile(`^ *--- (PASS|SKIP|FAIL): (\S+) \(`)
+	testEnds    = regexp.MustCompile(`^ *--- (PASS|SKIP|FAIL): (\S+) \((\d+)`)
 	packageEnds = regexp.MustCompile(`^(ok  |FAIL|\?   )\t(?:github.com/cairn-storage/cairn/)?(\S+)\s*(.*)`)
 	message     = regexp.MustCompile(`^    \S+\.go:\d+: (.*)`)
 )
@@ -65,6 +65,9 @@ func report(in io.Reader, out, skips io.Writer, total int) error {
 		for _, skip := range p.skipped {
 			fmt.Fprintln(skips, name, skip)
 		}
+		if len(p.slow) > 0 && !strings.HasPrefix(detail, "Test") { // an end-to-end test has its time there
+			detail += "; slow: " + strings.Join(p.slow, ", ")
+		}
 		done++
 		fmt.Fprintf(out, "%s %d/%d %s %s\n", result, done, total, name, detail)
 		p = newPackageLog()
@@ -80,6 +83,7 @@ type packageLog struct {
 	current     string              // the test that logs
 	direct      bool                // the lines are direct output
 	skipped     []string
+	slow        []string // top-level tests that took 10 s or more, with their times
 	ended       int
 }
 
@@ -97,6 +101,9 @@ func (p *packageLog) add(line string) {
 	// result at any other place is quoted from a child process.
 	if m := testEnds.FindStringSubmatch(line); m != nil && (line[0] != ' ' || p.current == "") {
 		p.end(m[2], m[1], line)
+		if line[0] != ' ' && len(m[3]) > 1 {
+			p.slow = append(p.slow, m[2]+" "+m[3]+" s")
+		}
 		return
 	}
 	// A script prints its transcript after the reason for a skip.

@@ -41,3 +41,14 @@ FAIL 2/3 b 0.2s
     c_test.go:1: last words
 `, out.String())
 }
+
+func TestReportNamesSlowTests(t *testing.T) {
+	const verbose = `--- PASS: TestQuick (9.99s)
+--- PASS: TestSlow (12.50s)
+    --- PASS: TestSlow/part (11.00s)
+ok  	a	22.5s
+`
+	var out strings.Builder
+	require.NoError(t, report(strings.NewReader(verbose), &out, &out, 1))
+	require.Equal(t, "ok   1/1 a 22.5s; slow: TestSlow 12 s\n", out.String())
+}
