@@ -76,6 +76,7 @@ without() {
 # only TESTS COMMAND... runs some of the lines of listed. For a subtest it runs the whole test,
 # because a subtest may depend on those before it.
 only() {
+	[ -n "$1" ] || { echo "test/long.txt has no test for this step"; return $not_run; }
 	sed -E 's|( [^/]*)/.*|\1|' <<<"$1" | sort -u >"$tmp/$name.list"
 	selector="$PWD/test/select.sh run $tmp/$name.list" "${@:2}" $(sed 's|^|./|; s| .*||' "$tmp/$name.list" | uniq)
 }
