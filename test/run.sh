@@ -76,6 +76,7 @@ without() {
 # only TESTS COMMAND... runs some of the lines of listed. For a subtest it runs the whole test,
 # because a subtest may depend on those before it.
 only() {
+	[ -n "$1" ] || { echo "test/long.txt has no test for this step"; return $not_run; }
 	sed -E 's|( [^/]*)/.*|\1|' <<<"$1" | sort -u >"$tmp/$name.list"
 	selector="$PWD/test/select.sh run $tmp/$name.list" "${@:2}" $(sed 's|^|./|; s| .*||' "$tmp/$name.list" | uniq)
 }
@@ -238,14 +239,15 @@ test)
 	CGO_ENABLED=1 step build-race compile -race "${core[@]}"
 	static_checks
 	wait
+	# Steps that mostly wait come first, so that both cores are busy until the end.
 	{
 		step cluster without "$areas" gotest -parallel=4 ./test/cluster
 		step console without "$areas" gotest -parallel=2 ./test/console
+		step unit-late without "$areas" gotest "${late[@]}"
 	} &
 	{
-		step race short_race
 		step compat without "$areas" gotest -parallel=4 ./test/compat
-		step unit-late without "$areas" gotest "${late[@]}"
+		step race short_race
 	} &
 	step unit without "$areas" gotest $(except "${clusters[@]}" "${late[@]}")
 	wait
