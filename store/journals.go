@@ -81,8 +81,7 @@ type Journals interface {
 	// share one.
 	Sync(ctx context.Context, holder uint32) (life uint64, err error)
 
-	// AppendSync is Append followed by Sync, in one round trip. A life of 0 means that it has
-	// only appended, as it does before cluster version 4.
+	// AppendSync is Append followed by Sync, in one round trip.
 	AppendSync(ctx context.Context, holder uint32, s Segment, epoch uint64, records []Record) (life uint64, err error)
 
 	// Fence makes the holder refuse epochs of the log below this one, for ever, and

@@ -39,8 +39,8 @@ const (
 
 	NameJoinToken    NameKind = 42 // one that is revoked or used up
 	NameMetricsToken NameKind = 43 // its generation
-	NameSignOuts     NameKind = 44 // the ended console sessions of a principal; from cluster version 4
-	NameOffsite      NameKind = 56 // the state of the off-site backup; from cluster version 4
+	NameSignOuts     NameKind = 44 // the ended console sessions of a principal
+	NameOffsite      NameKind = 56 // the state of the off-site backup
 )
 
 // NameState is where a name is in its life.

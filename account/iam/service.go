@@ -11,7 +11,6 @@ import (
 	"sync"
 
 	"github.com/cairn-storage/cairn/account/iam/policy"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -23,9 +22,6 @@ const pageSize = 500
 
 // Service manages and authenticates. Make one with [New].
 type Service struct {
-	// Require returns the error of [version.NotFinalized] if the cluster is below a version. Set it before
-	// the first call. Nil means that the cluster has the newest version.
-	Require func(ctx context.Context, op string, need version.Cluster) error
 	// Generation returns the generation of the cluster's metadata. Set it before the first call. Nil
 	// means that there was no restore or recovery.
 	Generation func() store.Era

@@ -23,8 +23,7 @@ type Space struct {
 	// Short reports that some disk is close to its reserve.
 	Short bool
 	// WithReserve is Writable for puts that may use the reserve, and Reserve is how much they have
-	// left at the moment when the cluster becomes full. Both may be 0 while there is plenty of room,
-	// and are 0 before cluster version 4.
+	// left at the moment when the cluster becomes full. Both may be 0 while there is plenty of room.
 	WithReserve, Reserve uint64
 }
 

@@ -34,10 +34,6 @@ const (
 type Cluster uint32
 
 const (
-	// Baseline is the first version that can be upgraded one node at a time.
-	Baseline Cluster = 2
-	// V3 is the newest version of release 0.2.0.
-	V3 Cluster = 3
 	// V4 has the formats of release 0.3.0.
 	V4 Cluster = 4
 	// V5 has the formats of release 0.4.0.
@@ -49,9 +45,6 @@ const (
 	Min = V4
 	Max = V5
 )
-
-// BaselineRelease is the first release that knew [Baseline].
-const BaselineRelease = "0.2.0"
 
 // Active returns the version of a cluster that stores a number. The first release stored 1 or
 // nothing, and its formats are those of version 2.

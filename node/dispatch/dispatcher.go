@@ -166,7 +166,7 @@ func (d *Dispatcher) update(ctx context.Context, n news) {
 	}
 }
 
-func everyNamespace(*store.JobSpec, store.NS) bool { return true }
+func everyNamespace(store.NS) bool { return true }
 
 // followClusterLocked takes over the cluster's version, generation and groups, and reports whether
 // assignments must be decided again.

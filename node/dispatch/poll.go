@@ -87,7 +87,7 @@ func (d *Dispatcher) take(group uint32, p *poller, reply *pb.DispatchPollReply) 
 	// Every probe has missed changes, but none that matter unless the node has resources in the group.
 	involved := len(reply.GetLeased()) > 0 || len(reply.GetShared()) > 0 || d.followed[group]
 	if reply.GetMissed() && involved {
-		d.workers.ChangesMissed(func(_ *store.JobSpec, ns store.NS) bool {
+		d.workers.ChangesMissed(func(ns store.NS) bool {
 			return slices.ContainsFunc(d.view.Ranges(ns), func(r *pb.RangeRow) bool { return r.Group == group })
 		})
 	}

@@ -14,7 +14,7 @@ import (
 const (
 	// maxStreams bounds the streams to one peer. Further calls share the gRPC connections.
 	maxStreams = 64
-	// redialDelay is how long a peer that accepted no stream, such as an older release, is not asked again.
+	// redialDelay is how long a peer that accepted no stream is not asked again.
 	redialDelay = 5 * time.Second
 	// idleStreamLife is how long an unused stream stays open, at least. At most it is twice that.
 	idleStreamLife = time.Minute

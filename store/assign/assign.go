@@ -117,14 +117,14 @@ func (t *Table) RowsChanged(ns store.NS, cols store.Cols) {
 }
 
 // ChangesMissed reports a change of every watched namespace that is affected.
-func (t *Table) ChangesMissed(affected func(*store.JobSpec, store.NS) bool) {
+func (t *Table) ChangesMissed(affected func(store.NS) bool) {
 	for _, w := range t.workers {
 		for ns := range w.byNS {
-			if affected(&w.job, ns) {
+			if affected(ns) {
 				w.changed(ns)
 			}
 		}
-		if w.table != 0 && affected(&w.job, w.table) {
+		if w.table != 0 && affected(w.table) {
 			w.changedAll()
 		}
 	}
