@@ -22,6 +22,7 @@
 //	inspect     the load and diagnostics of every node, for `cairn top` and support bundles
 //	keyguard    compares the root keys of the nodes, and rejects a node whose key differs
 //	keycheck    finds stored data that cannot be decrypted
+//	olddata     migrates what earlier releases stored
 //	offsite     takes and restores off-site backups; single restores one resource
 //	gateway     the S3, NBD and mount listeners, and routing to the AWS APIs
 //	remote      the node's end of the mount protocol: the store interfaces over the network

@@ -3,7 +3,6 @@ package store
 import (
 	"encoding/binary"
 	"encoding/hex"
-	"fmt"
 	"time"
 )
 
@@ -71,15 +70,6 @@ func (b BlobID) Seq() uint32 { return binary.BigEndian.Uint32(b[12:]) }
 
 // String returns the id in hex.
 func (b BlobID) String() string { return hex.EncodeToString(b[:]) }
-
-// ParseBlobID reads what [BlobID.String] wrote.
-func ParseBlobID(s string) (BlobID, error) {
-	var b BlobID
-	if n, err := hex.Decode(b[:], []byte(s)); err != nil || n != len(b) || len(s) != 2*len(b) {
-		return b, fmt.Errorf("blob id %q is not 32 hex digits", s)
-	}
-	return b, nil
-}
 
 // Time is group time: milliseconds since the Unix epoch as stamped into a
 // group's log. Only a logged correction sets it back. It is the only clock a

@@ -138,7 +138,7 @@ func (c *Cluster) writeConfig(n *Node, ports []int) (err error) {
 // form founds the cluster on the first node and lets the others join.
 func (c *Cluster) form(ctx context.Context) error {
 	founder := c.nodes[0]
-	if err := founder.run("server", "--found"); err != nil {
+	if err := founder.run("server", "--bootstrap"); err != nil {
 		return err
 	}
 	invitation, err := founder.wait(ctx, "invitation")

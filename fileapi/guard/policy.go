@@ -54,7 +54,7 @@ func ResourceOf(f *catalog.Filesystem, region string) (*Resource, error) {
 }
 
 // Policy returns the filesystem's policy; nil if it has none.
-func (r *Resource) Policy([]iam.Account) (*policy.Policy, error) { return r.policy, nil }
+func (r *Resource) Policy() *policy.Policy { return r.policy }
 
 // Keys returns the condition keys that the filesystem gives every request.
 func (r *Resource) Keys() iam.Keys { return maps.Clone(r.tags) }

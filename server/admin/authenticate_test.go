@@ -3,7 +3,6 @@ package admin
 import (
 	"context"
 	"crypto/tls"
-	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -25,13 +24,9 @@ func TestOtherHostsNeedTLS(t *testing.T) {
 		}
 		return s.auth.authenticate(r, "GET /v1/status", &audit.Call{}) == nil
 	}
-	for _, allow := range []bool{false, true} {
-		s := &Server{auth: newAuthenticator(&Config{AllowHTTP: allow, Logger: slog.New(slog.DiscardHandler)}, "secret", false)}
-		require.True(t, admits(s, "127.0.0.1", false))
-		require.True(t, admits(s, "192.0.2.1", false), "the host's own address")
-		require.True(t, admits(s, "192.0.2.2", true))
-		require.Empty(t, s.PlainClient())
-		require.Equal(t, allow, admits(s, "192.0.2.2", false))
-		require.Equal(t, allow, s.PlainClient() == "192.0.2.2")
-	}
+	s := &Server{auth: newAuthenticator(&Config{}, "secret", false)}
+	require.True(t, admits(s, "127.0.0.1", false))
+	require.True(t, admits(s, "192.0.2.1", false), "the host's own address")
+	require.True(t, admits(s, "192.0.2.2", true))
+	require.False(t, admits(s, "192.0.2.2", false))
 }

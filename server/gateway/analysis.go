@@ -18,7 +18,7 @@ import (
 func NewAnalyzer(region string, users *iam.Service, keys *kms.Service, s3 *Server, v *Volumes, f *Files) *analyzer.Analyzer {
 	snapshots := volumeAnalysis{v.Service, region}
 	return &analyzer.Analyzer{IAM: users, Region: region, Services: map[string]analyzer.Service{
-		"s3": s3.gateway.Analysis(), "ec2": snapshots, "elasticfilesystem": fileAnalysis{f, users, region},
+		"s3": s3.gateway.Analysis(), "ec2": snapshots, "elasticfilesystem": fileAnalysis{f, region},
 		"kms": keyAnalysis{keys, region}, "iam": analyzer.Roles{IAM: users},
 	}}
 }
@@ -91,15 +91,10 @@ func explainModification(q analyzer.Question, volume permit.Resource) *analyzer.
 
 type fileAnalysis struct {
 	files  *Files
-	users  *iam.Service
 	region string
 }
 
 func (a fileAnalysis) Resources(ctx context.Context, owner string) (all []analyzer.Resource, err error) {
-	accounts, err := a.users.Accounts(ctx)
-	if err != nil {
-		return nil, err
-	}
 	list, err := a.files.List(ctx, owner)
 	if err != nil {
 		return nil, err
@@ -109,11 +104,7 @@ func (a fileAnalysis) Resources(ctx context.Context, owner string) (all []analyz
 		if err != nil {
 			return nil, err
 		}
-		p, err := r.Policy(accounts)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, analyzer.Resource{ARN: f.ARN(a.region), Owner: f.Owner, Policy: p})
+		all = append(all, analyzer.Resource{ARN: f.ARN(a.region), Owner: f.Owner, Policy: r.Policy()})
 	}
 	return all, nil
 }

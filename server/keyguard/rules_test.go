@@ -11,15 +11,15 @@ import (
 	"github.com/cairn-storage/cairn/account/kms/rootkey"
 )
 
-// evidenceOf reads lists of keys. A node is "down", "old", or its keys, with a * after the one that wraps.
+// evidenceOf reads lists of keys. A node is "down", or its keys, with a * after the one that wraps.
 func evidenceOf(own, stored string, others ...string) *evidence {
 	e := &evidence{keys: append(strings.Fields(own), rootkey.Derived), stored: map[string]uint64{}}
 	for key := range strings.FieldsSeq(stored) {
 		e.stored[key]++
 	}
 	for i, text := range others {
-		m := member{name: fmt.Sprint("n", i), old: text == "old"}
-		if text != "down" && !m.old {
+		m := member{name: fmt.Sprint("n", i)}
+		if text != "down" {
 			m.keys = append(strings.Fields(strings.ReplaceAll(text, "*", "")), rootkey.Derived)
 		}
 		for key := range strings.FieldsSeq(text) {
@@ -65,9 +65,8 @@ func TestWhichNodeStartsAndWhatItWrapsWith(t *testing.T) {
 		"rotation, a node without any key":    {evidenceOf("B A", "A", "B A", ""), "B"},
 		"rotation, old key removed":           {evidenceOf("B", "B", "B* A", "B* A"), "B"},
 		"rotation, removed before the rewrap": {evidenceOf("B", "A B", "B* A", "B* A"), rejected},
-		"upgrade, first node":                 {evidenceOf("A", "B", "old", "old"), none},
-		"upgrade, first node with the key":    {evidenceOf("A", "A B", "old", "old"), "A"},
-		"upgrade, after the odd node":         {evidenceOf("A", "B", "B*", "old"), none},
+		"upgrade, first node":                 {evidenceOf("A", "B", "down", "down"), none},
+		"upgrade, first node with the key":    {evidenceOf("A", "A B", "down", "down"), "A"},
 		"upgrade, last node":                  {evidenceOf("A", "A B", "B*", "A"), "A"},
 		"upgrade, the odd node last":          {evidenceOf("B", "A B", "A*", "A*"), rejected},
 		"upgrade, the odd node with both":     {evidenceOf("A B", "A B", "A*", "A*"), "A"},
@@ -87,7 +86,7 @@ func TestWhichNodeStartsAndWhatItWrapsWith(t *testing.T) {
 }
 
 func TestOnlyAMajoritySettlesTheKey(t *testing.T) {
-	for final, e := range map[bool]*evidence{true: evidenceOf("A", "", "A", "down"), false: evidenceOf("A", "", "old", "down")} {
+	for final, e := range map[bool]*evidence{true: evidenceOf("A", "", "A", "down"), false: evidenceOf("A", "", "down", "down")} {
 		_, got, err := e.choice()
 		require.NoError(t, err)
 		require.Equal(t, final, got)

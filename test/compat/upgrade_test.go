@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -25,8 +26,14 @@ type upgrade struct {
 // upgradeProcesses covers what a recording cannot: node certificates, addresses, large encrypted
 // data, and the release's own nodes, CLI and mounts.
 func upgradeProcesses(t *testing.T, r release, released string) {
+	server := released
+	if r == releases[0] { // which calls --bootstrap by another name
+		server = filepath.Join(t.TempDir(), "cairn")
+		script := fmt.Sprintf("#!/bin/bash\nexec %q \"${@/#--bootstrap/--found}\"\n", released)
+		require.NoError(t, os.WriteFile(server, []byte(script), 0o700))
+	}
 	nodes, err := testproc.Start(t.Context(), testproc.Options{
-		Binary: today, Previous: &testproc.Previous{Binary: released}, Dir: t.TempDir(),
+		Binary: today, Previous: &testproc.Previous{Binary: server}, Dir: t.TempDir(),
 		Settings: []string{"one_zone: a", "restore_time: 1ms", "encryption: {default: none}"},
 	})
 	require.NoError(t, err)

@@ -19,7 +19,7 @@ import (
 func TestChaosCommand(t *testing.T) {
 	dir := t.TempDir()
 	nemeses := []string{"kill", "power-loss", "one-way-cut", "mount-kill", "quota", "cluster-full", "clone", "sigterm"}
-	cmd := exec.CommandContext(t.Context(), cairnBinary, "chaos", dir, "--json", "--seed=1", "--hold=1s", "--patience=4m",
+	cmd := exec.CommandContext(t.Context(), cairnBinary, "chaos", dir, "--json", "--seed=1", "--hold=1s", "--heal-timeout=4m",
 		"--nemeses="+strings.Join(nemeses, ","))
 	cmd.Stderr = t.Output()
 	out, err := cmd.Output()
