@@ -44,5 +44,5 @@ func TestDoctorListsTheOpenListeners(t *testing.T) {
 	cfg.Settings.NBDTLS.Auto = true
 	cfg.Settings.S3 = ""
 	cfg.Settings.Files = ""
-	require.Equal(t, []string{"nbd/required/client certificate/false", "admin/optional/access key, token or console session/false"}, listed())
+	require.Equal(t, []string{"nbd/required/client certificate/false", "admin/from other hosts/access key, token or console session/false"}, listed())
 }

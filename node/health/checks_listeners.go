@@ -23,7 +23,6 @@ const (
 const (
 	TLSRequired = "required"
 	TLSRemote   = "from other hosts"
-	TLSOptional = "optional"
 	TLSNone     = "none"
 )
 

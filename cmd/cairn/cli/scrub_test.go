@@ -12,6 +12,7 @@ import (
 
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 )
 
@@ -27,6 +28,10 @@ func TestScrubTranscript(t *testing.T) {
 			r := f.Reports[id].Disks[0]
 			require.NoError(t, prototext.Unmarshal([]byte(d.Input), r))
 			r.Disk = uint32(id)
+			if r.Bad > 0 {
+				pg, slot := f.slotOf(placement.DiskID(id))
+				r.DamagedSlots = map[uint32]uint32{pg: slot}
+			}
 			setStoryTimes(r.Scrub)
 			return ""
 		}

@@ -20,6 +20,7 @@ import (
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // TestStatusTranscripts shows what people see in each situation. A file under
@@ -122,13 +123,27 @@ func newStory(t *testing.T) *story {
 			row.Members = append(row.Members, &pb.GroupMember{Node: n})
 			rep := f.Reports[placement.NodeID(n)]
 			rep.Replicas = append(rep.Replicas, &pb.ReplicaReport{
-				Group: g, Leads: n == row.Members[0].Node, Term: 3, Applied: 100,
+				Group: g, Leads: n == row.Members[0].Node, Term: 3, Applied: 100, Backlog: &pb.BacklogReport{},
 				Owed: &pb.OwedReport{DebtsByLeft: map[uint32]uint64{}, Debts: &pb.JobReport{}, Deletes: &pb.JobReport{}},
 			})
 		}
 		f.Groups = append(f.Groups, row)
 	}
 	return f
+}
+
+// slotOf returns a placement group of large blobs, and the bit of a disk's slot in it.
+func (f *story) slotOf(disk placement.DiskID) (pg, slot uint32) {
+	policy, _ := placement.Select(f.Policies, store.ClassStandard, store.MaxBlob)
+	found := f.PGs[slices.IndexFunc(f.PGs, func(pg placement.PG) bool { return pg.Policy == policy.ID && pg.Class == placement.PGNormal })]
+	return uint32(found.ID), 1 << slices.Index(found.Holders, disk)
+}
+
+// lack adds blobs to the repair backlog, which lack their shard on a disk.
+func (f *story) lack(disk placement.DiskID, blobs uint64) {
+	pg, slot := f.slotOf(disk)
+	backlog := f.Reports[1].Replicas[1].Backlog
+	backlog.Missing = append(backlog.Missing, &pb.MissingShards{Pg: pg, Slots: slot, Blobs: blobs})
 }
 
 func (f *story) addNode(id uint32, name string) {
@@ -174,8 +189,7 @@ func (f *story) tell(t *testing.T, cmd string, args []string) {
 		f.LiveAge = 20 * time.Second
 		return
 	case "debt":
-		left, n := number(t, args[0]), number(t, args[1])
-		f.Reports[1].Replicas[1].Owed.DebtsByLeft[uint32(left)] = uint64(n)
+		f.lack(placement.DiskID(number(t, args[0])), uint64(number(t, args[1])))
 		return
 	case "deletes":
 		f.Reports[1].Replicas[1].Owed = &pb.OwedReport{
@@ -246,7 +260,8 @@ func (f *story) busy() {
 		return &pb.JobReport{Done: done, Left: left, RecentRate: rate, Rate: rate / 2, SinceMs: 100}
 	}
 	o := f.Reports[1].Replicas[1].Owed
-	o.Debts, o.DebtsByLeft[2], o.DebtsByDisk = run(100, 900, 30), 900, map[uint32]uint64{6: 900}
+	o.Debts, o.DebtsByDisk = run(100, 900, 30), map[uint32]uint64{6: 900}
+	f.lack(6, 900)
 	o.Deletes, o.OverdueDeletes, o.DeleteBytes = run(5000, 60_000, 1000), 60_000, 1<<30
 	f.Reports[1].Orphans, f.Reports[2].Orphans = run(2, 6, 0.1), run(4, 4, 1)
 	f.Reports[3].Orphans = &pb.JobReport{Done: 8, SinceMs: 101}
