@@ -39,7 +39,7 @@ func (n *Node) run(args ...string) error {
 	}
 	bin, args := n.commandLine(args...)
 	env := environ()
-	env = append(env, "CAIRN_NFS="+n.NFS) // not in the file, which the tests of old data also give to old releases
+	env = append(env, "CAIRN_NFS="+n.NFS) // not in the file, which test/compat also gives to releases without NFS
 	p, err := run(bin, n.Log, args, env)
 	if err != nil {
 		return n.failed("start", err)

@@ -27,9 +27,9 @@ type upgrade struct {
 // data, and the release's own nodes, CLI and mounts.
 func upgradeProcesses(t *testing.T, r release, released string) {
 	server := released
-	if r == releases[0] { // which calls --bootstrap by another name
+	if r == releases[0] { // which has no NFS, and calls --bootstrap by another name
 		server = filepath.Join(t.TempDir(), "cairn")
-		script := fmt.Sprintf("#!/bin/bash\nexec %q \"${@/#--bootstrap/--found}\"\n", released)
+		script := fmt.Sprintf("#!/bin/bash\nunset CAIRN_NFS\nexec %q \"${@/#--bootstrap/--found}\"\n", released)
 		require.NoError(t, os.WriteFile(server, []byte(script), 0o700))
 	}
 	nodes, err := testproc.Start(t.Context(), testproc.Options{
