@@ -32,6 +32,7 @@ var errClaimed = errors.New("another worker is compacting the filesystem")
 // pass is one worker's run through the backlog of one filesystem.
 type pass struct {
 	*Worker
+	token     uint64 // of the run
 	fs        *catalog.Filesystem
 	rows      *machine.Client
 	encrypted bool
@@ -48,11 +49,11 @@ type pass struct {
 
 // claim takes or renews the claim; see [machine.ClaimCompaction] for stalled.
 func (p *pass) claim(ctx context.Context, stalled uint64) error {
-	s, err := p.rows.ClaimCompaction(ctx, &machine.ClaimCompaction{Worker: p.id, Stalled: stalled})
+	s, err := p.rows.ClaimCompaction(ctx, &machine.ClaimCompaction{Worker: p.token, Stalled: stalled})
 	if err != nil {
 		return err
 	}
-	if s.Worker != p.id {
+	if s.Worker != p.token {
 		return errClaimed
 	}
 	p.busy = p.round != 0 && s.Touched >= p.round && !capacity.Of(ctx, p.blobs, p.fs.NS, capacity.Cached).Short

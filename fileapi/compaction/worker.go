@@ -3,7 +3,6 @@ package compaction
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
 	"time"
 
 	"github.com/cairn-storage/cairn/account/kms"
@@ -25,7 +24,6 @@ type Worker struct {
 	files *catalog.Catalog
 	blobs store.Blobs
 	keys  *kms.Service
-	id    uint64
 }
 
 // otherClaim is what a worker remembers of another worker's claim.
@@ -36,7 +34,7 @@ type otherClaim struct {
 
 // New returns a worker. It starts nothing.
 func New(files *catalog.Catalog, blobs store.Blobs, keys *kms.Service) *Worker {
-	return &Worker{files: files, blobs: blobs, keys: keys, id: rand.Uint64() | 1}
+	return &Worker{files: files, blobs: blobs, keys: keys}
 }
 
 // Run compacts all filesystems until ctx ends.
@@ -65,7 +63,7 @@ func (w *Worker) tryPass(ctx context.Context, run *schedule.Run) error {
 	if err != nil || backlog.Empty() {
 		return err
 	}
-	if backlog.Worker != 0 && backlog.Worker != w.id {
+	if backlog.Worker != 0 && !run.Token.SameScheduler(schedule.Token(backlog.Worker)) {
 		other, _ := run.Memo.(otherClaim)
 		if other.round != backlog.Round {
 			other = otherClaim{backlog.Round, time.Now()}
@@ -79,13 +77,13 @@ func (w *Worker) tryPass(ctx context.Context, run *schedule.Run) error {
 	if err != nil {
 		return err
 	}
-	p := &pass{Worker: w, fs: f, rows: rows, encrypted: settings.Encryption != nil}
+	p := &pass{Worker: w, token: uint64(run.Token), fs: f, rows: rows, encrypted: settings.Encryption != nil}
 	if err := p.claim(ctx, backlog.Round); err != nil {
 		return err
 	}
 	err = p.run(ctx, backlog)
 	run.Progressed = p.progress
 	// A claim that is not released stalls, and is taken over.
-	_, _ = rows.ClaimCompaction(ctx, &machine.ClaimCompaction{Worker: w.id, Release: true})
+	_, _ = rows.ClaimCompaction(ctx, &machine.ClaimCompaction{Worker: p.token, Release: true})
 	return err
 }

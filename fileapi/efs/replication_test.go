@@ -34,7 +34,7 @@ func TestReplication(t *testing.T) {
 	e.refused(409, "FileSystemInUse", "DELETE file-systems/"+home, "")
 	e.refused(409, "FileSystemInUse", "DELETE file-systems/"+copied, "")
 
-	require.NoError(t, replica.New(e.files, e.mem, e.kms).Copy(t.Context(), "home"))
+	require.NoError(t, replica.New(e.files, e.mem, e.kms).Copy(t.Context(), "home", 1))
 	for _, ask := range []string{all, all + "?FileSystemId=" + home, all + "?FileSystemId=" + copied} {
 		l := e.do(200, ask, "")["Replications"].([]any)
 		require.Len(t, l, 1)

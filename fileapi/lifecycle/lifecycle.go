@@ -3,7 +3,6 @@ package lifecycle
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
 	"time"
 
 	"github.com/cairn-storage/cairn/account/kms"
@@ -19,18 +18,18 @@ type Worker struct {
 	files *catalog.Catalog
 	blobs store.Blobs
 	keys  *kms.Service
-	id    uint64
 	rest  catalog.Rest
 }
 
 // New returns a worker. It starts nothing.
 func New(files *catalog.Catalog, blobs store.Blobs, keys *kms.Service) *Worker {
-	return &Worker{files: files, blobs: blobs, keys: keys, id: rand.Uint64(), rest: retry.Sleep}
+	return &Worker{files: files, blobs: blobs, keys: keys, rest: retry.Sleep}
 }
 
 // Run moves files until ctx ends.
 func (w *Worker) Run(ctx context.Context) {
-	job := catalog.Job("tiering", func(s *catalog.Settings) bool { return s.Tiers }, w.step)
+	job := catalog.Job("tiering", func(s *catalog.Settings) bool { return s.Tiers }, nil)
+	job.Run = w.step
 	job.Watches = machine.LifecycleCols
 	job.Delay = passDelay
 	job.Claim = time.Minute // of [machine.Pass]
@@ -41,8 +40,10 @@ func (w *Worker) Run(ctx context.Context) {
 const passDelay = 5 * time.Second
 
 // step runs a pass that is due, and returns when the next one is.
-func (w *Worker) step(ctx context.Context, f *catalog.Filesystem) (schedule.Next, error) {
-	if err := w.Pass(ctx, f); err != nil {
+func (w *Worker) step(ctx context.Context, run *schedule.Run) (schedule.Next, error) {
+	f := catalog.Of(run.Resource)
+	err := w.Pass(ctx, f, run.Token)
+	if err != nil {
 		return schedule.Idle, err
 	}
 	l, err := w.files.Rows(f).Lifecycle(ctx)
@@ -59,7 +60,7 @@ func (w *Worker) step(ctx context.Context, f *catalog.Filesystem) (schedule.Next
 // Pass goes on with a pass through a filesystem to its end, if it is time and nobody else does. So
 // that those who use the cluster have the most of it, it rests after each page for as long as that
 // took.
-func (w *Worker) Pass(ctx context.Context, f *catalog.Filesystem) error {
+func (w *Worker) Pass(ctx context.Context, f *catalog.Filesystem, token schedule.Token) error {
 	at, err := w.files.Rows(f).Lifecycle(ctx)
 	if err != nil || !at.Due(store.TimeOf(w.files.Now())) {
 		return err
@@ -68,7 +69,7 @@ func (w *Worker) Pass(ctx context.Context, f *catalog.Filesystem) error {
 	if err != nil {
 		return err
 	}
-	m := &mover{Contents: in, id: w.id}
+	m := &mover{Contents: in, token: token.Inherit(at.Worker)}
 	at, err = m.pass(ctx, &machine.Pass{})
 	for err == nil && at.Next != 0 {
 		began := time.Now()

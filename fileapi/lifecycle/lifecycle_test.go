@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"testing"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
+	"github.com/cairn-storage/cairn/internal/schedule"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
 )
@@ -158,15 +160,15 @@ func TestFilesStayWhole(t *testing.T) {
 			case 2:
 				w.now = w.now.Add(time.Duration(rapid.IntRange(1, 10).Draw(t, "days")) * catalog.Day)
 			}
-			_ = w.worker(rapid.IntRange(0, 30).Draw(t, "calls")).Pass(ctx, w.fs)
+			_ = w.worker(rapid.IntRange(0, 30).Draw(t, "calls")).Pass(ctx, w.fs, newToken())
 			w.check()
 			w.now = w.now.Add(time.Minute) // the turn of whoever died is over
 		}
 		pass := func() {
 			w.now = w.now.Add(catalog.Day)
-			require.NoError(t, w.worker(1000).Pass(ctx, w.fs)) // what another one has begun
+			require.NoError(t, w.worker(1000).Pass(ctx, w.fs, newToken())) // what another one has begun
 			w.now = w.now.Add(catalog.Day)
-			require.NoError(t, w.worker(1000).Pass(ctx, w.fs))
+			require.NoError(t, w.worker(1000).Pass(ctx, w.fs, newToken()))
 		}
 		w.now = w.now.Add(10 * catalog.Day)
 		pass()
@@ -186,3 +188,6 @@ func TestFilesStayWhole(t *testing.T) {
 		require.NoError(t, w.mem.Audit())
 	})
 }
+
+// newToken returns the token of a run in another process.
+func newToken() schedule.Token { return schedule.Token(rand.Uint64() | 1) }

@@ -15,7 +15,7 @@ import (
 // mover is a worker in a filesystem.
 type mover struct {
 	catalog.Contents
-	id    uint64
+	token uint64
 	heard time.Time // when it last said that it is there
 }
 
@@ -26,9 +26,9 @@ var errTurn = errors.New("another worker holds the lease for this job")
 
 // pass says how far the pass is, and keeps the turn.
 func (m *mover) pass(ctx context.Context, x *machine.Pass) (*machine.Lifecycle, error) {
-	x.Worker, m.heard = m.id, time.Now()
+	x.Worker, m.heard = m.token, time.Now()
 	at, err := m.Rows.Pass(ctx, x)
-	if err == nil && at.Worker != m.id {
+	if err == nil && at.Worker != m.token {
 		err = errTurn
 	}
 	return at, err

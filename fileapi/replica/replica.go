@@ -2,7 +2,6 @@ package replica
 
 import (
 	"context"
-	"math/rand/v2"
 	"time"
 
 	"github.com/cairn-storage/cairn/account/kms"
@@ -22,19 +21,19 @@ type Replicator struct {
 	files *catalog.Catalog
 	blobs store.Blobs
 	keys  *kms.Service
-	id    uint64 // of this worker
 	rest  catalog.Rest
 }
 
 // New returns a worker. It starts nothing.
 func New(files *catalog.Catalog, blobs store.Blobs, keys *kms.Service) *Replicator {
-	return &Replicator{files: files, blobs: blobs, keys: keys, id: rand.Uint64(), rest: retry.Sleep}
+	return &Replicator{files: files, blobs: blobs, keys: keys, rest: retry.Sleep}
 }
 
 // Run copies until ctx ends.
 func (r *Replicator) Run(ctx context.Context) {
 	replicated := func(s *catalog.Settings) bool { return s.Replication != nil }
-	job := catalog.Job("replication", replicated, r.step)
+	job := catalog.Job("replication", replicated, nil)
+	job.Run = r.step
 	job.Delay = lookEvery
 	r.files.Serve(ctx, job)
 }
@@ -43,15 +42,18 @@ func (r *Replicator) Run(ctx context.Context) {
 const lookEvery = 5 * time.Second
 
 // step copies a round that is due, and returns when the next one is.
-func (r *Replicator) step(ctx context.Context, f *catalog.Filesystem) (schedule.Next, error) {
-	if err := r.Copy(ctx, f.Name); err != nil {
+func (r *Replicator) step(ctx context.Context, run *schedule.Run) (schedule.Next, error) {
+	f := catalog.Of(run.Resource)
+	err := r.Copy(ctx, f.Name, run.Token)
+	if err != nil {
 		return schedule.Idle, err
 	}
 	_, to, now, err := r.files.Replicated(ctx, f)
 	if err != nil || to == nil {
 		return schedule.After(lookEvery, "the replica to exist"), err
 	}
-	if now.Round != 0 || now.Worker != r.id && clustertime.Since(now.Taken.Std()) >= Every {
+	ours := run.Token.SameScheduler(schedule.Token(now.Worker))
+	if now.Round != 0 || !ours && clustertime.Since(now.Taken.Std()) >= Every {
 		return schedule.Leased(lookEvery), nil
 	}
 	return schedule.After(max(Every-clustertime.Since(now.Taken.Std()), lookEvery), "the next round"), nil
@@ -59,7 +61,7 @@ func (r *Replicator) step(ctx context.Context, f *catalog.Filesystem) (schedule.
 
 // Copy goes on with a filesystem's replication to the end of a round, if it is time and nobody
 // else does. An error is noted in the replica, for people.
-func (r *Replicator) Copy(ctx context.Context, name string) error {
+func (r *Replicator) Copy(ctx context.Context, name string, token schedule.Token) error {
 	f, err := r.files.Find(ctx, name)
 	if err != nil {
 		return err
@@ -79,8 +81,9 @@ func (r *Replicator) Copy(ctx context.Context, name string) error {
 		return nil
 	}
 	rows := r.files.Rows(to)
-	now, err = rows.Attend(ctx, &machine.Attend{Worker: r.id})
-	if err == nil && now.Worker == r.id {
+	worker := token.Inherit(now.Worker)
+	now, err = rows.Attend(ctx, &machine.Attend{Worker: worker})
+	if err == nil && now.Worker == worker {
 		err = r.round(ctx, f, to, now)
 	}
 	switch {
@@ -88,7 +91,7 @@ func (r *Replicator) Copy(ctx context.Context, name string) error {
 	case store.ReasonOf(err) == machine.ReasonRound: // another worker was faster
 		return nil
 	case ctx.Err() == nil:
-		_, _ = rows.Attend(ctx, &machine.Attend{Worker: r.id, Trouble: err.Error()}) // the log has it too
+		_, _ = rows.Attend(ctx, &machine.Attend{Worker: worker, Trouble: err.Error()}) // the log has it too
 	}
 	return err
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
+	"github.com/cairn-storage/cairn/internal/schedule"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
 )
@@ -253,18 +255,18 @@ func TestWorkersDie(t *testing.T) {
 				w.change(t)
 			}
 			now := w.tree(w.home)
-			_ = w.process(rapid.IntRange(0, 30).Draw(t, "calls")).Copy(ctx, "home")
+			_ = w.process(rapid.IntRange(0, 30).Draw(t, "calls")).Copy(ctx, "home", newToken())
 			was[store.TimeOf(w.now)] = now
 			w.now = w.now.Add(2 * time.Minute) // the turn of whoever died is over
 			compare()
 		}
-		require.NoError(t, w.process(1000).Copy(ctx, "home"))
-		require.NoError(t, w.process(1000).Copy(ctx, "home"))
+		require.NoError(t, w.process(1000).Copy(ctx, "home", newToken()))
+		require.NoError(t, w.process(1000).Copy(ctx, "home", newToken()))
 		last := w.tree(w.home)
 		require.Equal(t, last, w.tree(replica))
 
 		w.change(t)
-		_ = w.process(rapid.IntRange(0, 12).Draw(t, "calls")).Copy(ctx, "home")
+		_ = w.process(rapid.IntRange(0, 12).Draw(t, "calls")).Copy(ctx, "home", newToken())
 		before := w.tree(replica)
 		for range 3 {
 			_ = w.process(rapid.IntRange(0, 12).Draw(t, "ending")).files.EndReplication(ctx, w.home)
@@ -275,7 +277,7 @@ func TestWorkersDie(t *testing.T) {
 		switch {
 		case s.Replication == nil:
 		case s.Replication.Ending: // workers go on with it
-			require.NoError(t, w.process(1000).Copy(ctx, "home"))
+			require.NoError(t, w.process(1000).Copy(ctx, "home", newToken()))
 		default:
 			require.NoError(t, w.files.EndReplication(ctx, replica))
 		}
@@ -296,3 +298,6 @@ func TestWorkersDie(t *testing.T) {
 		require.Equal(t, before, w.tree(replica))
 	})
 }
+
+// newToken returns the token of a run in another process.
+func newToken() schedule.Token { return schedule.Token(rand.Uint64() | 1) }

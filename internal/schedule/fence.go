@@ -28,6 +28,15 @@ type Token uint64
 // resource, the earlier run has ended.
 func (t Token) SameScheduler(other Token) bool { return uint32(t) == uint32(other) }
 
+// Inherit returns the token in a job's row if an earlier run of the same scheduler stored it, and
+// otherwise t. With it, a run continues that run's lease where no command can replace one early.
+func (t Token) Inherit(stored uint64) uint64 {
+	if t.SameScheduler(Token(stored)) {
+		return stored
+	}
+	return uint64(t)
+}
+
 // tokens issues the tokens of one scheduler.
 type tokens struct{ last atomic.Uint64 }
 

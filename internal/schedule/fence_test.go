@@ -102,3 +102,12 @@ func TestAFencedRunDoesNotHideEarlierFailures(t *testing.T) {
 		require.Len(t, e.queues[0].Failing(), 1, "the substitute that holds the job must keep it")
 	})
 }
+
+func TestARunInheritsOnlyFromItsScheduler(t *testing.T) {
+	own := newTokens()
+	earlier := uint64(own.next())
+	token := own.next()
+	require.Equal(t, earlier, token.Inherit(earlier))
+	require.Equal(t, uint64(token), token.Inherit(uint64(newTokens().next())))
+	require.Equal(t, uint64(token), token.Inherit(0))
+}
