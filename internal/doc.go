@@ -8,6 +8,7 @@
 // # Memory, disks and the host
 //
 //	arena        pooled buffers for bulk data
+//	lru          a bounded map that forgets the least recently used keys
 //	stack        saves the repeated growth of a goroutine's stack
 //	idlegc       postpones the periodic garbage collection of an idle process
 //	diskfs       the file operations of storage engines; memfs simulates crashes in memory

@@ -79,11 +79,7 @@ func TestMountChangesNodes(t *testing.T) {
 }
 
 // forget leaves what another node knows: nothing.
-func (r *remembered[K]) forget() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.now, r.old = nil, nil
-}
+func (r *remembered[K]) forget() { r.until.Clear() }
 
 // What a mount through an access point makes belongs to the access point's user, also when it makes
 // much in a directory of its own: what it is told comes from the node.

@@ -49,7 +49,7 @@ func (s *Server) put(ctx context.Context, c *call, v *session) error {
 		return err
 	}
 	s.Traffic.Add(v.FS, v.Filesystem, traffic.Write, int(n))
-	s.owners.know(placed.Blob, holding{v.FS, placed.Len})
+	s.owners.known.Put(placed.Blob, holding{v.FS, placed.Len})
 	s.guard.Stored(&v.Mount, placed.Blob)
 	placed.Proof = s.seals.prove(v.FS, &placed)
 	return c.reply(protocol.ReceiptToWire(&placed))
@@ -85,7 +85,7 @@ func (s *Server) get(ctx context.Context, c *call, v *session) error {
 		return err
 	}
 	allowed := make(chan error, 1)
-	if owner, ok := s.owners.known(ref.Blob); ok && owner.allows(ref, v.FS) {
+	if owner, ok := s.owners.known.Get(ref.Blob); ok && owner.allows(ref, v.FS) {
 		allowed <- nil
 	} else {
 		go func() { allowed <- s.owners.check(ctx, ref, v.FS) }()
