@@ -28,13 +28,18 @@ func TestManySnapshots(t *testing.T) {
 	for i := 0; i < len(all); i += 2 {
 		before, err := e.c.Family(ctx, e.ns)
 		require.NoError(t, err)
-		unique, err := e.c.UniqueBytes(ctx, e.ns, Target{Snapshot: all[i].id})
-		require.NoError(t, err)
+		unique := 0
+		for p, stamp := range all[i].pages {
+			inPrevious := i > 0 && all[i-1].pages[p] == stamp
+			if !inPrevious && all[i+1].pages[p] != stamp {
+				unique++
+			}
+		}
 		e.deleteSnapshot(all[i].id)
 		e.sweep()
 		after, err := e.c.Family(ctx, e.ns)
 		require.NoError(t, err)
-		require.EqualValues(t, unique, (before.Live-after.Live)*PageSize)
+		require.EqualValues(t, unique, before.Live-after.Live)
 	}
 	e.audit()
 	for i := 1; i < len(all); i += 2 {

@@ -100,20 +100,3 @@ func (c *Client) Snapshots(ctx context.Context, family store.NS, b Branch, after
 	var p Snapshots
 	return &p, c.ask(ctx, family, querySnapshots, &askSnapshots{b, after, uint32(max)}, &p)
 }
-
-// UniqueBytes returns how many bytes only the target names: what its deletion
-// would free. It is added up in several queries, each on a state of its own.
-func (c *Client) UniqueBytes(ctx context.Context, family store.NS, t Target) (int64, error) {
-	q := askUnique{Target: t}
-	for sum := uint64(0); ; {
-		var u Unique
-		if err := c.ask(ctx, family, queryUnique, &q, &u); err != nil {
-			return 0, err
-		}
-		sum += u.Pages
-		if !u.More {
-			return int64(sum) * PageSize, nil
-		}
-		q.At = u.Next
-	}
-}

@@ -54,13 +54,13 @@ const (
 
 // The queries.
 const (
-	queryVolumes    opcode = 128
-	querySnapshots  opcode = 129
-	querySnapshot   opcode = 130
-	queryTakeover   opcode = 131
-	queryMap        opcode = 132
-	queryBlocks     opcode = 133
-	queryUnique     opcode = 134
+	queryVolumes   opcode = 128
+	querySnapshots opcode = 129
+	querySnapshot  opcode = 130
+	queryTakeover  opcode = 131
+	queryMap       opcode = 132
+	queryBlocks    opcode = 133
+	// 134 is reserved: it added up the pages of one snapshot alone, and no release sent it.
 	querySparse     opcode = 135
 	queryFragmented opcode = 136
 	queryFamily     opcode = 137
@@ -131,7 +131,6 @@ var queries = wire.Table[opcode, query]{
 		queryTakeover:   {Name: "read takeover", Make: func() query { return &askTakeover{} }},
 		queryMap:        {Name: "read page map", Make: func() query { return &askMap{} }},
 		queryBlocks:     {Name: "list blocks", Make: func() query { return &askBlocks{} }},
-		queryUnique:     {Name: "add up unique pages", Make: func() query { return &askUnique{} }},
 		querySparse:     {Name: "list sparse blobs", Make: func() query { return &askSparse{} }},
 		queryFragmented: {Name: "list fragmented chunks", Make: func() query { return &askFragmented{} }},
 		queryFamily:     {Name: "read family", Make: func() query { return &askFamily{} }},

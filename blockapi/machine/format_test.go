@@ -104,7 +104,7 @@ var samples = map[opcode]wirer{
 
 	queryVolumes: &askVolumes{1, 2}, querySnapshots: &askSnapshots{1, 2, 3}, querySnapshot: &askSnapshot{1},
 	queryTakeover: &askTakeover{1}, queryMap: &askMap{Target{1, 2}, 3, 4}, queryBlocks: &askBlocks{Target{1, 0}, Target{0, 2}, 3, 4},
-	queryUnique: &askUnique{Target{1, 0}, Place{1, 2, 3}}, querySparse: &askSparse{testRef(1).Blob, 40, 5},
+	querySparse:     &askSparse{testRef(1).Blob, 40, 5},
 	queryFragmented: &askFragmented{1, 2}, queryFamily: &askFamily{}, querySegments: &askSegments{1},
 	queryToken: &askToken{tokenHash{1, 2}},
 }

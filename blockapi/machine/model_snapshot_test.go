@@ -70,32 +70,40 @@ func (m *model) fillSnapshot(t *rapid.T) {
 	m.snapshots = append(m.snapshots, &modelSnapshot{id: s.ID, volume: got.Branch, done: true, size: 2, pages: pages})
 }
 
-// dropSnapshot deletes a snapshot; swept at once, it frees what it said.
+// dropSnapshot deletes a snapshot; swept at once, it leaves nothing that only it needed.
 func (m *model) dropSnapshot(t *rapid.T) {
 	s := m.pickSnapshot(t, false)
-	exact := s.done && s.tier.Status == TierNone && rapid.Bool().Draw(t, "sweep")
-	var before *Family
-	var unique int64
-	if exact {
-		m.sweep()
-		var err error
-		before, err = m.c.Family(ctx, m.ns)
-		require.NoError(t, err)
-		unique, err = m.c.UniqueBytes(ctx, m.ns, Target{Snapshot: s.id})
-		require.NoError(t, err)
-	}
 	m.deleteSnapshot(s.id)
 	m.snapshots = slices.DeleteFunc(m.snapshots, func(x *modelSnapshot) bool { return x == s })
-	if exact {
+	if rapid.Bool().Draw(t, "sweep") {
 		m.sweep()
-		after, err := m.c.Family(ctx, m.ns)
-		require.NoError(t, err)
-		freed := int64(before.Live-after.Live) * PageSize
-		require.LessOrEqual(t, unique, freed)
-		if slices.ContainsFunc(m.volumes, func(v *modelVolume) bool { return v.id == s.volume }) {
-			require.Equal(t, unique, freed, "without a deleted parent that goes with it")
-		}
+		m.requireSwept(t)
 	}
+}
+
+// requireSwept checks that a point or a head sees each version of a chunk.
+func (m *model) requireSwept(t *rapid.T) {
+	m.inspect(func(v view) error {
+		a := &audit{t: t, v: v}
+		points := map[Branch][]Seq{}
+		a.each(colPoint, func(suffix, _ []byte) {
+			b := Branch(suffix32(suffix, 0))
+			points[b] = append(points[b], Seq(suffix32(suffix, 1)))
+		})
+		younger := map[Place]Seq{} // rows come newest first
+		a.each(colChunk, func(suffix, _ []byte) {
+			chunk := Place{Chunk: suffix32(suffix, 0), Branch: Branch(suffix32(suffix, 1))}
+			seq := Seq(^suffix32(suffix, 2))
+			next, replaced := younger[chunk]
+			younger[chunk] = seq
+			r, err := v.branch(chunk.Branch)
+			require.NoError(t, err)
+			sees := func(point Seq) bool { return point >= seq && (!replaced || point < next) }
+			isHead := !replaced && r.headLives()
+			require.True(t, isHead || slices.ContainsFunc(points[chunk.Branch], sees), "version %d of %+v", seq, chunk)
+		})
+		return nil
+	})
 }
 
 func (m *model) cloneSnapshot(t *rapid.T) {
