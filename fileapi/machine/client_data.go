@@ -70,10 +70,3 @@ func (c *Client) Seek(ctx context.Context, n Ino, off uint64, hole bool) (uint64
 		off = f.Off
 	}
 }
-
-// Ragged looks for chunks that should be compacted, a step from a place on; with
-// all, also for those with little that is not in blobs. Go on from Next.
-func (c *Client) Ragged(ctx context.Context, from Place, all bool) (*Ragged, error) {
-	var r Ragged
-	return &r, c.ask(ctx, Root, QueryRagged, &AskRagged{from, all}, &r)
-}

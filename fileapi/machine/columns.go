@@ -127,15 +127,6 @@ func (n Ino) String() string { return fmt.Sprintf("inode %d", uint64(n)) }
 // has made more than 16 million files it is a number that they share.
 func (n Ino) Home() Ino { return n &^ BlockMask }
 
-// Next returns the number of the file that is made in a directory behind this one, 0 if that is not
-// known.
-func (n Ino) Next() Ino {
-	if n++; n&BlockMask == 0 {
-		return 0
-	}
-	return n
-}
-
 // Key returns the key of the inode's rows. Blobs with a file's data are written
 // for the owner {filesystem, Key}.
 func (n Ino) Key() []byte { return BE64(uint64(n)) }

@@ -106,13 +106,13 @@ const (
 
 // The queries.
 const (
-	QueryLookup   Opcode = 128
-	QueryAttr     Opcode = 129
-	QueryEntries  Opcode = 130
-	QueryXattrs   Opcode = 131
-	QueryMap      Opcode = 132
-	QuerySeek     Opcode = 133
-	QueryRagged   Opcode = 134
+	QueryLookup  Opcode = 128
+	QueryAttr    Opcode = 129
+	QueryEntries Opcode = 130
+	QueryXattrs  Opcode = 131
+	QueryMap     Opcode = 132
+	QuerySeek    Opcode = 133
+	// 134 is reserved: it listed fragmented chunks, and no release sent it.
 	QueryLock     Opcode = 135
 	QueryNotices  Opcode = 136
 	QuerySessions Opcode = 137
@@ -267,7 +267,6 @@ var Queries = wire.Table[Opcode, Query]{
 		QueryMap:       {Name: "read map", Make: func() Query { return &AskMap{} }},
 		QueryFirstMaps: {Name: "read first maps", Make: func() Query { return &AskFirstMaps{} }},
 		QuerySeek:      {Name: "seek", Make: func() Query { return &AskSeek{} }},
-		QueryRagged:    {Name: "list chunks to compact", Make: func() Query { return &AskRagged{} }},
 		QueryLock:      {Name: "test lock", Make: func() Query { return &AskLock{} }},
 		QueryNotices:   {Name: "read notices", Make: func() Query { return &AskNotices{} }},
 		QueryAwait:     {Name: "wait for notices", Make: func() Query { return &AwaitNotices{} }},

@@ -36,13 +36,6 @@ func (x *ChunkCopy) Wire(c *wire.Coder) {
 	wire.Uvarint(c, &x.Home)
 }
 
-// Ragged are chunks that should be compacted.
-type Ragged struct {
-	List []Place
-	// Next is where to go on looking; zero: everything was looked at.
-	Next Place
-}
-
 // Place is a chunk of a file.
 type Place struct {
 	Ino   Ino
@@ -52,23 +45,6 @@ type Place struct {
 func (p *Place) Wire(c *wire.Coder) {
 	wire.Uvarint(c, &p.Ino)
 	wire.Uvarint(c, &p.Chunk)
-}
-
-func (r *Ragged) Wire(c *wire.Coder) {
-	wire.List(c, &r.List, StepChunks, func(p *Place) { p.Wire(c) })
-	r.Next.Wire(c)
-}
-
-// AskRagged looks for chunks to compact from a place on: those with too many
-// extents, and with all, those with anything that is not in blobs.
-type AskRagged struct {
-	From Place
-	All  bool
-}
-
-func (x *AskRagged) Wire(c *wire.Coder) {
-	x.From.Wire(c)
-	c.Bool(&x.All)
 }
 
 // Scattered returns the stretches of a chunk without holes that are in more than one

@@ -27,7 +27,7 @@ type Remove struct {
 	// Open says that the session has the inode open. If it has no name then, it
 	// stays until that is over.
 	Open bool
-	// Remover may be set only if [Client.RemovalsUpgraded] says so.
+	// Remover is recorded in the trash only after [Client.UpgradeRemovals].
 	Remover Remover
 }
 

@@ -44,7 +44,6 @@ const (
 	ReasonAlone   = "alone"   // [Conflict] it cannot be a part of a batch with others
 	ReasonMounted = "mounted" // [Conflict] the filesystem has sessions
 	ReasonDeleted = "deleted" // [NotFound] the filesystem was ended: unmount it
-	ReasonSilent  = "silent"  // [Conflict] the session's lease has not run out
 	ReasonVersion = "version" // [Conflict] the chunk has changed, or what a name leads to; read it again
 
 	ReasonReplica = "replica" // [Conflict] the filesystem is a replica, or has one, or is none

@@ -15,7 +15,6 @@ type Config struct {
 	FS    store.NS  // the filesystem, which has been formatted
 	Key   *xgcm.Key // the filesystem's data key; nil: it is not encrypted
 	Host  string    // where the mount is, for people
-	Peer  string    // this process, as [store.Peers.Self] names it; may be empty
 	// Version is the program's, for people.
 	Version string
 	Logger  *slog.Logger // nil: the default

@@ -46,7 +46,7 @@ func (s *session) begin(ctx context.Context) error {
 	o, err := ask(ctx, func(ctx context.Context) (*machine.Opened, error) {
 		began = time.Now()
 		return s.fs.rows.OpenSession(ctx, &machine.OpenSession{
-			Host: s.fs.cfg.Host, Peer: s.fs.cfg.Peer, Lease: uint32(s.fs.cfg.Lease / time.Millisecond),
+			Host: s.fs.cfg.Host, Lease: uint32(s.fs.cfg.Lease / time.Millisecond),
 		})
 	})
 	if err != nil {

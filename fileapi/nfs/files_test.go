@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -36,9 +37,19 @@ func TestRandomWritesReadBackAndAreCompacted(t *testing.T) {
 			require.NoError(t, f.WriteAt(ctx, data, int64(off)))
 		}
 		require.True(t, bytes.Equal(want, must(root.ReadFile(ctx, "f"))))
-		require.NotEmpty(t, must(e.rows.Ragged(ctx, machine.Place{}, false)).List)
+		ino := must(e.rows.Lookup(ctx, &machine.Caller{}, machine.Root, "f")).Ino
+		fragmented := func() bool {
+			return slices.ContainsFunc(must(e.rows.Map(ctx, ino, 0, uint64(len(want)))).Chunks, func(k machine.ChunkMap) bool {
+				inline := 0
+				for _, x := range k.Extents {
+					inline += len(x.Data)
+				}
+				return len(k.Extents) > machine.FewExtents || inline > machine.FewInline
+			})
+		}
+		require.True(t, fragmented())
 		time.Sleep(5 * time.Second)
-		require.Empty(t, must(e.rows.Ragged(ctx, machine.Place{}, false)).List)
+		require.False(t, fragmented())
 		require.True(t, bytes.Equal(want, must(root.ReadFile(ctx, "f"))))
 	})
 }
@@ -122,7 +133,7 @@ func TestReplicaIsReadOnly(t *testing.T) {
 		root := e.mount("10.0.0.1")
 		require.NoError(t, root.WriteFile(ctx, "f", pattern(50_000)))
 		e.fs = must(e.files.Replicate(ctx, nil, e.fs, "copy"))
-		require.NoError(t, replica.New(e.files, e.mem, nil).Copy(ctx, "home"))
+		require.NoError(t, replica.New(e.files, e.mem, nil).Copy(ctx, "home", 1))
 		e.allow(export.Rule{Network: network, Root: true})
 		copied := must(root.Client.Mount(ctx, "copy"))
 		require.Equal(t, pattern(50_000), must(copied.ReadFile(ctx, "f")))

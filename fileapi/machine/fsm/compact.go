@@ -42,36 +42,3 @@ func layChunkCopy(x *machine.ChunkCopy, c *change) error {
 	}
 	return nil
 }
-
-func readRagged(x *machine.AskRagged, v view) (machine.Wirer, error) {
-	it, err := v.rd.Iter(machine.ColChunk, nil, nil)
-	if err != nil {
-		return nil, err
-	}
-	out := &machine.Ragged{}
-	err = lookRagged(x, it, out)
-	if cerr := it.Close(); err == nil {
-		err = cerr
-	}
-	return out, err
-}
-
-func lookRagged(x *machine.AskRagged, it store.Iterator, out *machine.Ragged) error {
-	seen := 0
-	for ok := it.SeekGE(x.From.Ino.Key(), machine.Be32(x.From.Chunk)); ok; ok = it.Next() {
-		at := machine.Place{Ino: machine.InoOf(it.Key()), Chunk: suffix32(it.Suffix())}
-		seen++
-		if seen > machine.StepChunks {
-			out.Next = at
-			return nil
-		}
-		var r chunkRec
-		if err := machine.DecodeRow(it.Value(), &r, "chunk row"); err != nil {
-			return err
-		}
-		if r.ragged() || x.All && len(r.inline) > 0 {
-			out.List = append(out.List, at)
-		}
-	}
-	return nil
-}

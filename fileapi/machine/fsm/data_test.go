@@ -189,8 +189,7 @@ func TestBadWrites(t *testing.T) {
 
 func TestRaggedChunks(t *testing.T) {
 	e := newEnv(t)
-	n, quiet := e.file("f"), e.file("quiet")
-	require.NoError(t, e.write(e.first, quiet, "x"))
+	n := e.file("f")
 	var w *machine.Written
 	var err error
 	for i := range machine.FewExtents + 1 {
@@ -198,12 +197,6 @@ func TestRaggedChunks(t *testing.T) {
 		require.NoError(t, err)
 	}
 	require.Equal(t, []uint32{1}, w.Compact)
-	r, err := e.c.Ragged(ctx, machine.Place{}, false)
-	require.NoError(t, err)
-	require.Equal(t, &machine.Ragged{List: []machine.Place{{Ino: n, Chunk: 1}}}, r)
-	r, err = e.c.Ragged(ctx, machine.Place{}, true)
-	require.NoError(t, err)
-	require.Equal(t, []machine.Place{{Ino: n, Chunk: 1}, {Ino: quiet, Chunk: 0}}, r.List)
 }
 
 // Two replicas that apply the same commands have the same rows.

@@ -184,8 +184,6 @@ func readQuery(x machine.Query, v view) (machine.Wirer, error) {
 		return readFirstMaps(x, v)
 	case *machine.AskSeek:
 		return readSeek(x, v)
-	case *machine.AskRagged:
-		return readRagged(x, v)
 	case *machine.AskLock:
 		return readLock(x, v)
 	case *machine.AskNotices:

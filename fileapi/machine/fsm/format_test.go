@@ -184,7 +184,7 @@ var samples = map[machine.Opcode]machine.Wirer{
 
 	machine.QueryLookup: &machine.AskLookup{Caller: testWho, Dir: machine.Root, Name: "name"}, machine.QueryAttr: &machine.AskAttr{Caller: testWho, Ino: machine.Root, Want: machine.MayRead},
 	machine.QueryEntries: &machine.AskEntries{Dir: machine.Root, After: 1, Max: 2, Attrs: true, Session: 3}, machine.QueryXattrs: &machine.AskXattrs{Caller: testWho, Ino: machine.Root, Name: "user.a"},
-	machine.QueryMap: &machine.AskMap{Ino: machine.Root + 1, Off: 2, Len: 3}, machine.QuerySeek: &machine.AskSeek{Ino: machine.Root + 1, Off: 2, Hole: true}, machine.QueryRagged: &machine.AskRagged{From: machine.Place{Ino: machine.Root + 1, Chunk: 2}, All: true},
+	machine.QueryMap: &machine.AskMap{Ino: machine.Root + 1, Off: 2, Len: 3}, machine.QuerySeek: &machine.AskSeek{Ino: machine.Root + 1, Off: 2, Hole: true},
 	machine.QueryLock: &machine.AskLock{Ino: machine.Root + 1, Lock: testLock}, machine.QueryNotices: &machine.AskNotices{Session: 1}, machine.QueryAwait: &machine.AwaitNotices{AskNotices: machine.AskNotices{Session: 1}},
 	machine.QueryAwaitLong: &machine.AwaitLong{AwaitNotices: machine.AwaitNotices{AskNotices: machine.AskNotices{Session: 1}}, Patience: 3750}, machine.QuerySessions: &machine.AskSessions{After: 1, Max: 2},
 	machine.QuerySpaceAt: &machine.AskSpaceAt{Dir: machine.Root + 1, Top: machine.Root}, machine.QuerySpace: &machine.AskSpace{Dir: machine.Root}, machine.QueryUsers: &machine.AskUsers{From: 1, Max: 2}, machine.QueryStatus: &machine.AskStatus{}, machine.QueryHoldings: &machine.AskHoldings{Session: 1},

@@ -27,7 +27,7 @@ func TestCommandsOfMounts(t *testing.T) {
 			require.Equal(t, testWho.Session, s.Session(), k.Name)
 		}
 	}
-	whole := map[machine.Opcode]bool{machine.QueryRagged: true, machine.QuerySessions: true, machine.QueryUsers: true, machine.QueryHoldings: true, machine.QueryBelow: true, machine.QuerySnapshots: true, machine.QueryFile: true, machine.QueryPaths: true, machine.QueryStages: true, machine.QueryChanges: true, machine.QueryReplica: true, machine.QueryLeft: true, machine.QueryLoad: true, machine.QueryLifecycle: true, machine.QueryTransitions: true}
+	whole := map[machine.Opcode]bool{machine.QuerySessions: true, machine.QueryUsers: true, machine.QueryHoldings: true, machine.QueryBelow: true, machine.QuerySnapshots: true, machine.QueryFile: true, machine.QueryPaths: true, machine.QueryStages: true, machine.QueryChanges: true, machine.QueryReplica: true, machine.QueryLeft: true, machine.QueryLoad: true, machine.QueryLifecycle: true, machine.QueryTransitions: true}
 	whole[machine.QueryBacklog], whole[machine.QueryCandidates], whole[machine.QueryBlobUse], whole[machine.QueryLayout] = true, true, true, true
 	whole[machine.QueryRemovals], whole[machine.QueryLent] = true, true
 	whole[machine.QueryReapDue] = true
