@@ -12,7 +12,6 @@ import (
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/root"
-	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
@@ -158,7 +157,7 @@ func (m *Meter) survey() {
 	}
 	nodes := m.nodes()
 	s := &survey{began: time.Now(), put: m.put.Load(), maxAge: max(maxAge, agePerNode*time.Duration(len(nodes)))}
-	reports := askAll(m.life, m.fabric, nodes, rpc.SpaceReportReserve, (*Report).wireWithReserve)
+	reports := Ask(m.life, m.fabric, nodes)
 	if topo, err := m.view.Topology(); err == nil { // else the figure is not known
 		s.Figure = Compute(Cluster{
 			Topology: topo, Policies: m.view.Policies(), PGs: m.view.PGs(), Groups: m.view.Groups(),

@@ -74,6 +74,7 @@ func (r *NodeReads) wire(c *wire.Coder) {
 
 // Serve registers the calls by which other nodes ask this one.
 func Serve(f fabric.Fabric, space func() *Report, reads func() *NodeReads) {
+	// Only release 0.3.0 asks without the reserve.
 	rpc.SpaceReport.Handle(f, func(context.Context, fabric.Peer, *pb.Empty) ([]byte, error) {
 		return reply(space().wire), nil
 	})
@@ -93,7 +94,7 @@ func reply(fields func(*wire.Coder)) []byte {
 
 // Ask returns the reports of those nodes that answer.
 func Ask(ctx context.Context, f fabric.Fabric, nodes []placement.NodeID) map[placement.NodeID]*Report {
-	return askAll(ctx, f, nodes, rpc.SpaceReport, (*Report).wire)
+	return askAll(ctx, f, nodes, rpc.SpaceReportReserve, (*Report).wireWithReserve)
 }
 
 func askAll[T any](ctx context.Context, f fabric.Fabric, nodes []placement.NodeID, m *rpc.Method[*pb.Empty, []byte], fields func(*T, *wire.Coder)) map[placement.NodeID]*T {
