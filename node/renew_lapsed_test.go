@@ -149,5 +149,5 @@ func TestACertificateFollowsAClockThatWasAhead(t *testing.T) {
 	require.True(t, due(ahead, now, ahead), "a node that is cut off keeps its cluster time")
 	require.False(t, due(ahead, now, ahead, now), "a renewal must satisfy both clocks")
 	require.True(t, due(now, now, ahead, now), "it would last almost two years")
-	require.True(t, due(now, now, now.Add(-100*day)), "it is older than its CA")
+	require.False(t, due(now, now, now.Add(-100*day)), "the dates of the CA do not count")
 }

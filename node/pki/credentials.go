@@ -21,10 +21,9 @@ type Credentials struct {
 }
 
 type credentialState struct {
-	ca      []byte
-	caStart time.Time
-	pool    *x509.CertPool
-	pair    *tls.Certificate
+	ca   []byte
+	pool *x509.CertPool
+	pair *tls.Certificate
 }
 
 // NewCredentials reads a node's certificate and key and the CA's certificate, all
@@ -60,7 +59,7 @@ func (c *Credentials) Set(caPEM, certPEM, keyPEM []byte) error {
 	if err != nil {
 		return fmt.Errorf("node certificate: %w", err)
 	}
-	c.state.Store(&credentialState{ca: caPEM, caStart: ca.NotBefore, pool: undatedPool(caPEM), pair: &pair})
+	c.state.Store(&credentialState{ca: caPEM, pool: undatedPool(caPEM), pair: &pair})
 	return nil
 }
 

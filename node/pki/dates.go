@@ -60,10 +60,7 @@ func (c *Credentials) Lapsed(clusterTime time.Time) bool {
 // Due reports whether the certificate is to be renewed: it has lapsed, [Credentials.RenewAt] has
 // come, or it has dates from a wrong clock that is right again.
 func (c *Credentials) Due(clusterTime time.Time) bool {
-	state := c.state.Load()
-	earliest, latest := span(clusterTime, c.clock())
-	lastsTooLong := state.pair.Leaf.NotAfter.After(latest.Add(NodeLife + 24*time.Hour))
-	// Release 0.2.0 does not start with such a certificate.
-	predatesCA := state.pair.Leaf.NotBefore.Add(backdating).Before(state.caStart) && earliest.After(state.caStart)
-	return c.Lapsed(clusterTime) || !clusterTime.Before(c.RenewAt()) || lastsTooLong || predatesCA
+	_, latest := span(clusterTime, c.clock())
+	lastsTooLong := c.state.Load().pair.Leaf.NotAfter.After(latest.Add(NodeLife + 24*time.Hour))
+	return c.Lapsed(clusterTime) || !clusterTime.Before(c.RenewAt()) || lastsTooLong
 }
