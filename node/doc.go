@@ -111,7 +111,6 @@
 //	raftgroup       many Raft groups on one log and one Pebble database
 //	pebbleerr       messages about damaged Pebble files
 //	pebblesched     schedules Pebble's compactions without a timer
-//	pebblesched     schedules Pebble's compactions without a timer
 //	leader          finds and calls the leader of a group
 //	root            the root group: cluster map, name registry, liveness and the planner
 //	meta            the metadata groups, which run the services' state machines

@@ -27,8 +27,6 @@ type Catalog interface {
 	ResolveSnapshot(ctx context.Context, volume catalog.VolumeID, nameOrID string) (catalog.SnapshotID, error)
 	Names(ctx context.Context, owner string) (map[catalog.VolumeID]string, error)
 	Families(ctx context.Context, user string, shared bool) ([]store.NS, error)
-	Note(ctx context.Context, name string) (catalog.Note, error)
-	SetNote(ctx context.Context, owner string, n catalog.Note) error
 }
 
 // Config is what a host is made of.

@@ -9,7 +9,7 @@
 // Services make and serve calls through package rpc.
 //
 // Between processes, calls marked [Message.PlainStream] use a plain TLS stream when
-// one is idle (stream.go). gRPC carries the rest, and all calls to a release without streams.
+// one is idle (stream.go). gRPC carries the rest.
 // Its connections draw on a reserve of descriptors when the process has no others (reserve.go).
 //
 // Errors: what a handler returns arrives as a [store.Error] of the same kind.

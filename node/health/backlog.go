@@ -89,11 +89,6 @@ func (f *Facts) backlogSource(g *pb.GroupRow) (best *pb.ReplicaReport, current b
 	return best, best != nil && quorum >= placement.ReadQuorum(len(voters)) && max(best.Commit, best.Applied) >= last
 }
 
-// damagedIn returns the slots of a placement group that have a bad shard.
-func (b *backlog) damagedIn(pg *placement.PG) uint16 {
-	return b.damaged[pg.ID]
-}
-
 // uncomparedIn returns the slots of a placement group whose disks may be old images.
 func (b *backlog) uncomparedIn(pg *placement.PG) uint16 {
 	return slotsOn(pg, func(d placement.DiskID) bool {

@@ -60,7 +60,7 @@ func (o *Outlook) groupsThatNeed(lost []uint32) (groups int, unflushedBlobs bool
 		if (onLost || len(o.backlog.missing[pg.ID]) > 0) && o.worstBlob(p, pg).Disks < 0 {
 			groups++
 		}
-		if onLost && p.Class == store.ClassStandard && o.byAckRule(p, pg, o.backlog.damagedIn(pg)).Disks < 0 {
+		if onLost && p.Class == store.ClassStandard && o.byAckRule(p, pg, o.backlog.damaged[pg.ID]).Disks < 0 {
 			unflushedBlobs = true
 		}
 	}

@@ -29,7 +29,7 @@ func atLeast(m, bound placement.Margin) placement.Margin {
 // worstBlob returns what every acknowledged blob of a placement group is known to survive. Reports
 // name damage by slot and not by blob, so any blob is assumed to have all of it.
 func (o *Outlook) worstBlob(p placement.Policy, pg *placement.PG) placement.Margin {
-	damaged := o.backlog.damagedIn(pg) | o.backlog.uncomparedIn(pg)
+	damaged := o.backlog.damaged[pg.ID] | o.backlog.uncomparedIn(pg)
 	lacking := func(slots uint16) placement.Margin {
 		return placement.BlobMargin(o.topo, int(p.K), pg, slots|damaged, o.serves)
 	}

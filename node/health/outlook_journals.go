@@ -131,7 +131,7 @@ func (o *Outlook) addUnownedWrites() {
 // unflushedBlobMargins returns, by policy, what a blob survives of which only its acknowledgement is known.
 func (o *Outlook) unflushedBlobMargins() (margins []placement.Margin) {
 	margin := func(p placement.Policy, pg *placement.PG) placement.Margin {
-		return o.byAckRule(p, pg, o.backlog.damagedIn(pg))
+		return o.byAckRule(p, pg, o.backlog.damaged[pg.ID])
 	}
 	for i, h := range placement.MarginsBy(o.f.Policies, o.f.PGs, o.used, margin) {
 		if h.Rows > 0 && o.f.Policies[i].Class == store.ClassStandard {

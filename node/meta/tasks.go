@@ -17,7 +17,7 @@ const (
 	// A task's number is its node's, followed by counterBits of a counter that begins at random in each process.
 	counterBits = 32
 	// maxTaskNode is the highest node of a generation that is asked, counted from the generation's start.
-	// Released nodes give their tasks random numbers, which are mostly above it.
+	// Locks that releases before 0.3.0 left have random task numbers, which are mostly above it.
 	maxTaskNode = 1<<16 - 1
 	// taskTimeout is how long a node gets to say whether it runs a task.
 	taskTimeout = time.Second

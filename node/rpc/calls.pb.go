@@ -363,8 +363,7 @@ var (
 		Number: 0x0306, name: "Meta.Layouts", plainStream: false,
 		request: protoCodec[*pb.MetaAskRequest](), reply: protoCodec[*pb.MetaLayouts](),
 	}
-	// MetaTaskState says whether a task that a coordinator began on this node has ended. Released nodes do
-	// not serve it.
+	// MetaTaskState says whether a task that a coordinator began on this node has ended.
 	MetaTaskState = &Method[*pb.MetaTask, *pb.MetaTaskStateReply]{
 		Number: 0x030c, name: "Meta.TaskState", plainStream: false,
 		request: protoCodec[*pb.MetaTask](), reply: protoCodec[*pb.MetaTaskStateReply](),
