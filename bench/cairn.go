@@ -73,7 +73,11 @@ func connectCairn(ctx context.Context, s *system, dirs ...string) (err error) {
 		}
 	}
 	first := s.nodes[0]
-	s.admin, err = client.New(client.Config{Address: first.URL, Token: first.Token})
+	if s.cluster != nil { // its nodes may have network namespaces
+		s.admin, err = s.cluster.Nodes()[0].AdminClient()
+	} else {
+		s.admin, err = client.New(client.Config{Address: first.URL, Token: first.Token})
+	}
 	if err != nil {
 		return err
 	}
@@ -81,6 +85,7 @@ func connectCairn(ctx context.Context, s *system, dirs ...string) (err error) {
 		_, err := loadgen.CreateVolume(ctx, s.admin, "bench")
 		return first.NBD, "bench", err
 	}
+	var key, secret string
 	s.mount = func(ctx context.Context, dir string) error {
 		_, err := prepare(s, "filesystem", func() (*client.Filesystem, error) {
 			return s.admin.CreateFilesystem(ctx, client.CreateFilesystemRequest{Name: "bench"})
@@ -88,12 +93,19 @@ func connectCairn(ctx context.Context, s *system, dirs ...string) (err error) {
 		if err != nil {
 			return err
 		}
-		return s.serve(nil, s.binary, "mount", "--foreground", "--admin", dirs[0], "bench", dir)
+		where := []string{"--admin", dirs[0]}
+		if s.cluster != nil {
+			where, err = s.cluster.Nodes()[0].MountFlags(ctx, "bench")
+			if err != nil {
+				return err
+			}
+		}
+		env := []string{"AWS_ACCESS_KEY_ID=" + key, "AWS_SECRET_ACCESS_KEY=" + secret}
+		return s.serve(env, s.binary, append([]string{"mount", "--foreground", "bench", dir}, where...)...)
 	}
 	if err := awaitHealthy(ctx, s); err != nil {
 		return err
 	}
-	var key, secret string
 	err = await(ctx, func() error {
 		keys, err := gateway.ReadCredentials(filepath.Join(dirs[0], "credentials"))
 		if err == nil {

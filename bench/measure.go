@@ -87,9 +87,13 @@ func (s *system) profile(ctx context.Context, prefix string) (end func() error) 
 	recording, stop := context.WithCancel(ctx)
 	var g errgroup.Group
 	for i, node := range s.nodes {
+		via := http.DefaultClient
+		if s.cluster != nil { // its nodes may have network namespaces
+			via = s.cluster.Nodes()[i].LocalClient()
+		}
 		g.Go(func() (err error) {
 			for second := 0; recording.Err() == nil && err == nil; second++ {
-				err = saveProfile(ctx, node, fmt.Sprintf("%s-node%d-%d.prof", prefix, i, second))
+				err = saveProfile(ctx, via, node, fmt.Sprintf("%s-node%d-%d.prof", prefix, i, second))
 			}
 			return err
 		})
@@ -100,13 +104,13 @@ func (s *system) profile(ctx context.Context, prefix string) (end func() error) 
 	}
 }
 
-func saveProfile(ctx context.Context, node *client.ServerInfo, file string) error {
+func saveProfile(ctx context.Context, via *http.Client, node *client.ServerInfo, file string) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, node.URL+"/debug/pprof/profile?seconds=1", nil)
 	if err != nil {
 		return err
 	}
 	request.Header.Set("Authorization", "Bearer "+node.Token)
-	response, err := http.DefaultClient.Do(request)
+	response, err := via.Do(request)
 	if err != nil {
 		return err
 	}

@@ -13,10 +13,11 @@ func (n *Node) AdminClient() (*client.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return client.New(client.Config{Address: info.URL, Token: info.Token, HTTPClient: directClient(), Timeout: -1})
+	return client.New(client.Config{Address: info.URL, Token: info.Token, HTTPClient: n.LocalClient(), Timeout: -1})
 }
 
-// directClient uses no proxy, and no connection that outlives a restart of the node.
-func directClient() *http.Client {
-	return &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+// LocalClient connects from the node's own network namespace, where the admin API needs no TLS. It uses
+// no proxy, and no connection that outlives a restart of the node.
+func (n *Node) LocalClient() *http.Client {
+	return &http.Client{Transport: &http.Transport{DisableKeepAlives: true, DialContext: n.dial}}
 }

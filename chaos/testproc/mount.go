@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -28,11 +29,33 @@ func (c *Cluster) Mount(ctx context.Context, filesystem, dir string, flags ...st
 	}
 	env := append(environ(), "AWS_ACCESS_KEY_ID="+keys.AccessKey, "AWS_SECRET_ACCESS_KEY="+keys.Secret, "AWS_PROFILE=")
 	for _, n := range c.nodes {
-		if n.Running() {
-			return c.MountAs(ctx, env, filesystem, dir, append([]string{"--admin", n.Dir}, flags...)...)
+		if !n.Running() {
+			continue
 		}
+		where, err := n.MountFlags(ctx, filesystem)
+		if err != nil {
+			return nil, err
+		}
+		return c.MountAs(ctx, env, filesystem, dir, append(where, flags...)...)
 	}
 	return nil, errors.New("no node is running")
+}
+
+// MountFlags tells a mount where the cluster is. One in another network namespace cannot use the
+// node's directory, which leads to the admin API without TLS.
+func (n *Node) MountFlags(ctx context.Context, filesystem string) ([]string, error) {
+	if n.netns == "" {
+		return []string{"--admin", n.Dir}, nil
+	}
+	api, err := n.AdminClient()
+	if err != nil {
+		return nil, err
+	}
+	f, err := api.GetFilesystem(ctx, filesystem)
+	if err != nil {
+		return nil, err
+	}
+	return []string{"--server", strings.Join(f.Addresses, ","), "--fingerprint", f.Fingerprint, "--region", f.Region}, nil
 }
 
 // MountAs mounts a filesystem by a process that knows nothing but env and flags.

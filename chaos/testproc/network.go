@@ -1,10 +1,15 @@
 package testproc
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"os"
+	"runtime"
 	"strconv"
+	"sync"
+
+	"golang.org/x/sys/unix"
 )
 
 func (n *Node) address(port int) string { return fmt.Sprintf("%s:%d", n.host, port) }
@@ -21,6 +26,28 @@ func (l link) enter(bin string, args []string) (string, []string) {
 		return bin, args
 	}
 	return "nsenter", append([]string{"--net=" + l.netns, bin}, args...)
+}
+
+// dial connects to an IP address from the link's namespace.
+func (l link) dial(ctx context.Context, network, address string) (conn net.Conn, err error) {
+	if l.netns == "" {
+		return new(net.Dialer).DialContext(ctx, network, address)
+	}
+	namespace, err := os.Open(l.netns)
+	if err != nil {
+		return nil, err
+	}
+	defer namespace.Close()
+	var dialing sync.WaitGroup
+	dialing.Go(func() {
+		runtime.LockOSThread() // and never unlock, so that the thread ends with the goroutine
+		err = unix.Setns(int(namespace.Fd()), unix.CLONE_NEWNET)
+		if err == nil {
+			conn, err = new(net.Dialer).DialContext(ctx, network, address)
+		}
+	})
+	dialing.Wait()
+	return conn, err
 }
 
 const tuneTCP = `

@@ -41,7 +41,7 @@ func (n *Node) saveStacks() error {
 		return err
 	}
 	req.Header.Set("Authorization", "Bearer "+info.Token)
-	resp, err := directClient().Do(req)
+	resp, err := n.LocalClient().Do(req)
 	if err != nil {
 		return err
 	}

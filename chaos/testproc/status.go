@@ -112,7 +112,8 @@ func (n *Node) Status(ctx context.Context) (*Status, error) {
 // Cairn runs a command of the command line against a node and returns its
 // stdout.
 func (n *Node) Cairn(ctx context.Context, args ...string) ([]byte, error) {
-	cmd := exec.CommandContext(ctx, n.bin, append(args, "--admin", n.Dir)...)
+	bin, line := n.enter(n.bin, append(args, "--admin", n.Dir))
+	cmd := exec.CommandContext(ctx, bin, line...)
 	var out, errw bytes.Buffer
 	cmd.Stdout, cmd.Stderr, cmd.Env = &out, &errw, environ()
 	if err := cmd.Run(); err != nil {
