@@ -28,6 +28,7 @@ type Guard struct {
 	users     *iam.Service
 	quota     *quota.Meter
 	region    string
+	log       *slog.Logger
 	resources sync.Map // store.NS to *Resource, of the filesystems that are mounted here
 	used      remembered[use]
 	blobs     remembered[blob]
@@ -37,7 +38,7 @@ type Guard struct {
 
 // New returns a guard of the filesystems in a store, which are in a region to AWS's clients.
 func New(s store.Store, users *iam.Service, region string, now func() time.Time, log *slog.Logger) *Guard {
-	return &Guard{files: catalog.New(s, log), rows: s, users: users, quota: quota.New(s, users, now, log), region: region}
+	return &Guard{files: catalog.New(s, log), rows: s, users: users, quota: quota.New(s, users, now, log), region: region, log: log}
 }
 
 // Mount is a mount that was let in.

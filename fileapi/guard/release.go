@@ -31,7 +31,9 @@ func (g *Guard) checkRelease(ctx context.Context, m *Mount, cmd []byte) error {
 		if err != nil {
 			return err
 		}
-		if build != "" && !version.Supported(build) {
+		if build != "" && !version.Supported(build) && !g.outdated.has(m.Client) {
+			g.log.Warn("refusing a mount of an unsupported release", "filesystem", m.Filesystem, "build", build,
+				"next", "find its host with `cairn fs sessions`, and install cairn "+version.Previous+" or later there")
 			g.outdated.put(m.Client, 0)
 		}
 		if op == machine.OpReport {

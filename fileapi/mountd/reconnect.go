@@ -75,7 +75,11 @@ func (m *mounted) succeed(ctx context.Context, c *handover.Conn, offer *mountOff
 	if err != nil {
 		return err
 	}
-	if _, err := machine.NewClient(m.cluster, m.cluster.NS()).Notices(ctx, offer.Session); err != nil {
+	_, err = machine.NewClient(m.cluster, m.cluster.NS()).Notices(ctx, offer.Session)
+	if store.Is(err, store.KindPrecondition) { // the node has refused the mount's release, and names the step
+		return notReconnected(dir, err, "")
+	}
+	if err != nil {
 		return notReconnected(dir, err, "use the access key that it was mounted with, and try again")
 	}
 	if err := c.Send(true); err != nil {

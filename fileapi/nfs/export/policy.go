@@ -127,7 +127,7 @@ func (u *Update) Apply(f *catalog.Filesystem, s *catalog.Settings, region string
 	case s.Encryption != nil:
 		return invalid("an encrypted filesystem cannot be exported, because NFS clients have no credentials for its key; use `cairn mount`")
 	case s.FormerPolicy != "":
-		return invalid("it has a legacy policy; put that again with `aws efs put-file-system-policy` first")
+		return invalid("its legacy policy is not migrated yet; the node's log says why")
 	}
 	p, err := ReadPolicy(f, s, region)
 	if err != nil {
