@@ -226,7 +226,8 @@ func (m *metaMirror) missingMirrorPaths() (paths []string) {
 // has been away since before the [mirrorRecord] began, and so before the progress files did.
 func (m *metaMirror) mayBeOldCopy() bool {
 	return slices.ContainsFunc(m.missingMirrorPaths(), func(path string) bool {
-		_, recorded := m.admissions.limits.Away[hex.EncodeToString(m.diskRowAt(path).GetUuid())]
-		return !recorded
+		row := m.diskRowAt(path)
+		_, recorded := m.admissions.limits.Away[hex.EncodeToString(row.GetUuid())]
+		return row != nil && !recorded // a path that never had a disk has no mirror
 	})
 }

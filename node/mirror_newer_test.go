@@ -127,6 +127,18 @@ func TestNewerMirrorThatTurnsUpStopsTheNode(t *testing.T) {
 	}
 }
 
+func TestPathWithoutADiskHoldsNoDeletion(t *testing.T) {
+	c := startOnDrives(t, 3, "a1")
+	awaitMirror(t, c.nodes[0], true)
+	c.stops[0]()
+	cfg := c.cfgs[0]
+	cfg.Disks = append(cfg.Disks, config.Disk{Path: "/proc/never-mounted", Bytes: 1 << 30, Class: "ssd"})
+	n, err := openAlone(t, cfg)
+	require.NoError(t, err)
+	require.Error(t, n.mirror.missingMirrorDisk())
+	require.False(t, n.mirror.mayBeOldCopy())
+}
+
 func TestOlderMirrorThatTurnsUpIsDeleted(t *testing.T) {
 	c := startOnDrives(t, 3, "a1")
 	at, dir := stopAheadOfTheDirectory(t, c, 0)
