@@ -12,6 +12,9 @@ import (
 // enter registers the node and its disks, once it is sure that this process is the node.
 func (n *Node) enter(ctx context.Context) error {
 	for {
+		if err := n.checkNoOlderPeer(ctx); err != nil {
+			return err
+		}
 		err := n.guard.confirm(ctx)
 		if err == nil {
 			break

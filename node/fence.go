@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -27,8 +29,8 @@ type fence struct {
 	history history
 	// expelled is called when a peer says that this node is removed, by a recovery or otherwise.
 	expelled func(givenUp bool)
-	// mayCall returns why a peer's release must not get a call, or nil.
-	mayCall func(context.Context, placement.NodeID, fabric.Method) error
+	// checkRelease returns why a peer's release must not make or get a call, or nil.
+	checkRelease func(context.Context, placement.NodeID, fabric.Method) error
 }
 
 func (f *fence) blocks(id placement.NodeID) bool {
@@ -68,7 +70,7 @@ func (f *fence) Call(ctx context.Context, to placement.NodeID, m fabric.Method, 
 	if err := f.rejects(to); err != nil {
 		return nil, err
 	}
-	if err := f.mayCall(ctx, to, m); err != nil {
+	if err := f.checkRelease(ctx, to, m); err != nil {
 		return nil, err
 	}
 	reply, err := f.Fabric.Call(ctx, to, m, req)
@@ -97,6 +99,13 @@ func (f *fence) Handle(m fabric.Method, h fabric.Handler) {
 		if err := f.rejects(from.Node); err != nil {
 			return nil, err
 		}
+		// The root group rejects the registration of an older release itself, which stops that node.
+		registers := m == rpc.RootPropose.Number && root.Registration(req) != nil
+		if !registers {
+			if err := f.checkRelease(ctx, from.Node, m); err != nil {
+				return nil, err
+			}
+		}
 		if err := f.history.admits(from.Node, m, req); err != nil {
 			return nil, err
 		}
@@ -119,7 +128,7 @@ func (n *Node) openFence() error {
 	if err := n.checkIdentityIsCurrent(); err != nil {
 		return err
 	}
-	n.fence = &fence{Fabric: n.opts.Fabric, expelled: n.expel, mayCall: n.guard.mayCall}
+	n.fence = &fence{Fabric: n.opts.Fabric, expelled: n.expel, checkRelease: n.guard.checkRelease}
 	n.fence.removed.Store(new(slices.Clone(n.id.Removed)))
 	n.fence.givenUp.since = n.started
 	n.fence.givenUp.wake = make(chan struct{}, 1)

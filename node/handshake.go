@@ -113,6 +113,9 @@ func (g *identityGuard) handshake(ctx context.Context, peer placement.NodeID, ve
 	req := g.handshakeRequest(peer)
 	req.Verify = verify && len(g.id.Former) == 0 // a new incarnation is not in the row yet
 	reply, err := rpc.IdentityHandshake.Call(ctx, g.fabric, peer, req)
+	if g.isOfFirstRelease(err) {
+		return g.refuse(peer)
+	}
 	if err != nil {
 		return g.checkRejected(err)
 	}

@@ -66,7 +66,7 @@ func (h *history) admits(peer placement.NodeID, m fabric.Method, req *fabric.Mes
 		return nil
 	}
 	open := []fabric.Method{rpc.RootWatch.Number, rpc.RootReadNames.Number, rpc.IdentityHandshake.Number, rpc.IdentityExchangeAddresses.Number}
-	if slices.Contains(open, m) || m == rpc.RootPropose.Number && root.Registers(req, peer) {
+	if slices.Contains(open, m) || m == rpc.RootPropose.Number && root.Registration(req).GetId() == uint32(peer) {
 		return nil
 	}
 	return h.rejection()
@@ -106,7 +106,7 @@ func (n *Node) loadMapAt(ctx context.Context, peer placement.NodeID) {
 	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
 	if err := n.root.Load(ctx, peer); err != nil {
-		n.log.Debug("cannot load the map of a later generation", "peer", peer, "err", err)
+		n.log.Debug("cannot load the newer map of a peer", "peer", peer, "err", err)
 	}
 }
 

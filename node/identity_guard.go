@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/retry"
-	"github.com/cairn-storage/cairn/internal/version"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/node/rpc"
@@ -86,7 +85,6 @@ func (g *identityGuard) knownPeers() []placement.NodeID {
 func (g *identityGuard) greet(ctx context.Context, all bool) (confirmed bool, objection error) {
 	peers := g.knownPeers()
 	results := make(chan error, len(peers))
-	var tooOld error // explains why none has confirmed
 	for _, peer := range peers {
 		g.running.Go(func() {
 			ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
@@ -104,12 +102,7 @@ func (g *identityGuard) greet(ctx context.Context, all bool) (confirmed bool, ob
 			return false, err
 		case store.ReasonOf(err) == reasonUndecided:
 			objection = err
-		case store.ReasonOf(err) == version.Reason:
-			tooOld = err
 		}
-	}
-	if !confirmed && !g.replicas.leadsRoot() {
-		objection = cmp.Or(objection, tooOld)
 	}
 	return confirmed, objection
 }

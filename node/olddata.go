@@ -1,12 +1,17 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/parallel"
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/internal/version"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -20,6 +25,41 @@ import (
 // isOldCluster reports whether the node has seen only cluster versions at which it cannot run.
 func (m *member) isOldCluster() bool { return m.ClusterVersion() < knownVersions(m.cfg).Min }
 
+// checkNoOlderPeer fails the start of a node of an old cluster while a peer answers as an older release.
+// The cluster then goes on without this node. Peers that do not answer hold up nothing.
+func (n *Node) checkNoOlderPeer(ctx context.Context) error {
+	if !n.isOldCluster() {
+		return nil
+	}
+	peers := slices.Concat(n.seeds(), n.nodes())
+	slices.Sort(peers)
+	peers = slices.DeleteFunc(slices.Compact(peers), func(id placement.NodeID) bool { return id == n.id.Node })
+	refusals := parallel.Map(len(peers), peers, func(peer placement.NodeID) error {
+		ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
+		defer cancel()
+		err := n.guard.handshake(ctx, peer, false)
+		if store.ReasonOf(err) != version.Reason {
+			return nil
+		}
+		// This node may have been down while release 0.3.0 finalized the upgrade.
+		theirs, unread := n.root.ViewAt(ctx, peer)
+		if unread == nil && theirs.Version() >= version.Min {
+			n.loadMapAt(ctx, peer)
+		}
+		return err
+	})
+	if !n.isOldCluster() {
+		return nil
+	}
+	return cmp.Or(refusals...)
+}
+
+// isOfFirstRelease reports whether the error of a handshake is that of the first release, which has
+// none. A node in a process of its own answers only when all its methods are served.
+func (g *identityGuard) isOfFirstRelease(err error) bool {
+	return g.opts.Credentials != nil && fabric.NotServed(err)
+}
+
 // raiseOldCluster returns once the node's map has a version at which it can run. The map must be current.
 func (n *Node) raiseOldCluster(ctx context.Context) error {
 	known := knownVersions(n.cfg)
@@ -27,8 +67,11 @@ func (n *Node) raiseOldCluster(ctx context.Context) error {
 	if view.Version() >= known.Min {
 		return nil
 	}
-	n.log.Info("raising the cluster version; no client is served until a majority of the voters runs this release", "from", view.Version(), "to", known.Max)
+	n.log.Info("raising the cluster version", "from", view.Version(), "to", known.Max)
 	for view.Version() < known.Min {
+		if err := n.checkNoOlderPeer(ctx); err != nil { // the map may have named more of them since
+			return err
+		}
 		err := n.root.RaiseOldCluster(ctx, known.Max)
 		if err == nil {
 			err = n.root.Sync(ctx)

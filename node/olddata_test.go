@@ -58,20 +58,27 @@ func TestNewNodeLeavesARunningOldClusterAlone(t *testing.T) {
 	t.Parallel()
 	c := startOldCluster(t)
 	old := c.nodes[1]
-	n := c.startNew(0)
-	require.EventuallyWithT(t, func(collect *assert.CollectT) {
-		err := n.guard.confirm(t.Context())
-		require.ErrorContains(collect, err, "runs an older release")
-		require.ErrorContains(collect, err, "stop all nodes, install cairn "+version.Release)
-	}, time.Minute, 50*time.Millisecond)
-	_, err := rpc.RootPing.Call(t.Context(), n.Fabric(), old.ID(), nil)
-	require.Equal(t, version.Reason, store.ReasonOf(err), "no call reaches an older release: %v", err)
-	require.False(t, n.isReady())
+	c.stops[0]()
+	c.cfgs[0].MaxVersion = 0
+	err := rejected(t, c.cfgs[0])
+	require.ErrorContains(t, err, "runs an older release")
+	require.ErrorContains(t, err, "stop all nodes, install cairn "+version.Release)
 	require.NoError(t, old.Root().Sync(t.Context()))
 	require.Equal(t, oldVersion, old.ClusterVersion())
 
 	c.restart(0, oldVersion)
 	require.Equal(t, oldVersion, c.nodes[0].ClusterVersion(), "it can go back")
+}
+
+// The first node of two is the only voter of the root group, and needs no peer for the raise.
+func TestNoRaiseWhileAnOlderNonVoterRuns(t *testing.T) {
+	t.Parallel()
+	c := startProcessesWith(t, func(cfg *config.Config) { cfg.MaxVersion = oldVersion }, "a1", "b1")
+	c.stops[0]()
+	c.cfgs[0].MaxVersion = 0
+	require.ErrorContains(t, rejected(t, c.cfgs[0]), "node b1 runs an older release")
+	c.restart(0, oldVersion)
+	require.Equal(t, oldVersion, c.nodes[0].ClusterVersion())
 }
 
 func TestOldClusterIsRaisedWithoutANodeThatIsDown(t *testing.T) {
@@ -108,8 +115,12 @@ func TestOldClusterIsRaisedWithoutANodeThatIsDown(t *testing.T) {
 	before := last()
 	require.NotZero(t, before)
 	require.EventuallyWithT(t, func(collect *assert.CollectT) {
-		_, err := rpc.RootPing.Call(t.Context(), a.Fabric(), returned.ID(), nil)
+		_, err := rpc.HealthReport.Call(t.Context(), a.Fabric(), returned.ID(), nil)
 		require.ErrorContains(collect, err, "too old for cluster version")
+		_, err = rpc.HealthReport.Call(t.Context(), returned.opts.Fabric, a.ID(), nil)
+		require.ErrorContains(collect, err, "too old for cluster version", "its own calls are refused too")
+		_, err = rpc.RootPing.Call(t.Context(), a.Fabric(), returned.ID(), nil)
+		require.NoError(collect, err, "a recovery must not take it for lost")
 	}, time.Minute, 50*time.Millisecond)
 	require.Never(t, func() bool { return last() > before || returned.isReady() }, 2*time.Second, 50*time.Millisecond)
 

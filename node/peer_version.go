@@ -17,9 +17,8 @@ import (
 // A node works only with peers that know its cluster version. Others would misread its log entries
 // and requests. They exist because an old cluster is raised without the nodes that are down.
 //
-// The handshake refuses such a peer, which keeps it out of Raft. Other calls go to a peer only if its
-// row in the map says that it knows the version, or after a handshake. Its own calls are answered:
-// they are in old formats, and tell it which release to install.
+// The handshake refuses such a peer. Other calls pass to or from a peer only after a handshake, or if
+// its row in the map says that it knows the version.
 
 // requiredVersion returns the cluster version that a peer must know.
 func (m *member) requiredVersion() version.Cluster {
@@ -47,6 +46,11 @@ func (g *identityGuard) checkPeerVersion(peer placement.NodeID, state *pb.Handsh
 	if known >= g.requiredVersion() {
 		return nil
 	}
+	return g.refuse(peer)
+}
+
+// refuse ends the calls to and from a peer that has answered as an older release, and returns why.
+func (g *identityGuard) refuse(peer placement.NodeID) error {
 	g.witness.distrust(peer)
 	name := cmp.Or(g.rowOf(peer).GetName(), fmt.Sprint(peer))
 	e := &store.Error{
@@ -55,9 +59,10 @@ func (g *identityGuard) checkPeerVersion(peer placement.NodeID, state *pb.Handsh
 		Hint: "install cairn " + version.Release + " on it and restart it",
 	}
 	if g.isOldCluster() {
-		e.Err = fmt.Errorf("node %s runs an older release, and cairn %s cannot run beside it at cluster version %d", name, version.Release, g.ClusterVersion())
-		e.Hint = "stop all nodes, install cairn " + version.Release + " on each and start them; " +
-			"or, if all other nodes run " + version.Previous + ", go back to that release and run `cairn upgrade finalize` first"
+		e.Err = fmt.Errorf("node %s runs an older release, and %s has last seen cluster version %d, at which cairn %s cannot run beside one",
+			name, g.id.Name, g.ClusterVersion(), version.Release)
+		e.Hint = fmt.Sprintf("stop all nodes, install cairn %s on each and start them; if they run %s, start this one with that release instead, and run `cairn upgrade finalize` first",
+			version.Release, version.Previous)
 	}
 	return e
 }
@@ -72,14 +77,15 @@ func (g *identityGuard) unstatedVersion(peer placement.NodeID) version.Cluster {
 	return min(version.Cluster(row.MaxVersion), version.V4)
 }
 
-// versionlessCalls change nothing at the peer. A node needs them to learn the cluster version and the
-// addresses of its peers, and for the handshake.
+// versionlessCalls change nothing. With them a node learns the cluster version and its peers' addresses,
+// a handshake looks for a clone, and a recovery finds out whether a node that is named as lost still runs.
 var versionlessCalls = []fabric.Method{
-	rpc.IdentityHandshake.Number, rpc.IdentityPresence.Number, rpc.IdentityExchangeAddresses.Number, rpc.RootWatch.Number,
+	rpc.IdentityHandshake.Number, rpc.IdentityPresence.Number, rpc.IdentityExchangeAddresses.Number,
+	rpc.RootWatch.Number, rpc.RootPing.Number,
 }
 
-// mayCall returns nil if a call can go to a peer.
-func (g *identityGuard) mayCall(ctx context.Context, peer placement.NodeID, m fabric.Method) error {
+// checkRelease returns nil if a call may pass to or from a peer.
+func (g *identityGuard) checkRelease(ctx context.Context, peer placement.NodeID, m fabric.Method) error {
 	row := g.rowOf(peer)
 	switch {
 	case version.Cluster(row.GetMaxVersion()) >= g.requiredVersion():

@@ -32,6 +32,11 @@ func callEnded(to placement.NodeID, err error) error {
 	}
 }
 
+// NotServed reports whether a call reached a node that lacks its method.
+func NotServed(err error) bool {
+	return store.Is(err, store.KindUnavailable) && strings.Contains(err.Error(), "is not served there")
+}
+
 // noHandler is the error of a call that a node does not serve, mostly because it
 // is still starting: it was certainly not executed, and another node, or this
 // one a little later, may.

@@ -49,14 +49,14 @@ func (v *View) Recovered() store.Era {
 	return store.Era(epoch >> epochBits)
 }
 
-// Registers reports whether a call of [rpc.RootPropose] registers a node under its own number.
-func Registers(req *fabric.Message, node placement.NodeID) bool {
+// Registration returns the node that a call of [rpc.RootPropose] registers, or nil.
+func Registration(req *fabric.Message) *pb.NodeRow {
 	r, err := rpc.RootPropose.DecodeRequest(req)
 	var c pb.RootCommand
 	if err != nil || decodeRow(r.Cmd, &c) != nil {
-		return false
+		return nil
 	}
-	return c.GetRegister().GetNode().GetId() == uint32(node)
+	return c.GetRegister().GetNode()
 }
 
 // allRows asks for every row, without waiting for a change.

@@ -29,6 +29,9 @@ func (h upgradeHandler) upgradeStatus(r *http.Request, n *node.Node) (any, error
 	f := health.Collect(r.Context(), n.Fabric(), n.Root())
 	active := version.Active(f.Cluster.FeatureLevel)
 	common, target := health.KnownVersions(f.Nodes)
+	if active < version.Min { // no node can register until the cluster is raised
+		target = version.Max
+	}
 	status := client.UpgradeStatus{State: "upgrading", Version: uint32(active), Target: uint32(max(target, active)), Nodes: []client.NodeVersion{}}
 	if target <= active {
 		status.State = "finalized"

@@ -14,7 +14,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -139,18 +138,13 @@ func askWith[Q, T any](ctx context.Context, in *Inspector, to member, m *jsonMet
 		return v, err
 	}
 	reply, err := m.Call(ctx, in.cfg.Node.Fabric(), to.id, body)
-	if notServed(err) {
+	if fabric.NotServed(err) {
 		return v, &store.Error{Op: "inspect node", Kind: store.KindUnavailable, Resource: to.name, Err: errUnsupported}
 	} else if err != nil {
 		return v, err
 	}
 	err = json.Unmarshal(reply, &v)
 	return v, err
-}
-
-// notServed reports whether a node lacks a method.
-func notServed(err error) bool {
-	return store.Is(err, store.KindUnavailable) && strings.Contains(err.Error(), "is not served there")
 }
 
 // Load asks all nodes at once. One that does not respond in time has only its error.

@@ -68,9 +68,9 @@ func TestNodeWithoutTheMethod(t *testing.T) {
 	asking, earlier := network.Join(1), network.Join(2)
 	defer asking.Close()
 	_, err := asking.Call(t.Context(), 2, rpc.InspectLoad.Number, &fabric.Message{})
-	assert.True(t, notServed(err), "%v", err)
+	assert.True(t, fabric.NotServed(err), "%v", err)
 	earlier.Close()
 	_, err = asking.Call(t.Context(), 2, rpc.InspectLoad.Number, &fabric.Message{})
 	require.Error(t, err)
-	assert.False(t, notServed(err), "a node that is down: %v", err)
+	assert.False(t, fabric.NotServed(err), "a node that is down: %v", err)
 }

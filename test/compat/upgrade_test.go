@@ -2,6 +2,7 @@ package compat
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -52,9 +53,8 @@ func upgradeProcesses(t *testing.T, r release, released string) {
 	u.inv = create(t, u.oldClients, 1<<30)
 	u.inv.write(t, u.oldClients)
 	u.inv.writeExports(t, u.oldClients)
-	if r == previous {
-		u.restartWith(true)
-	} else {
+	u.restartWith(true)
+	if r != previous {
 		u.tryToRoll()
 	}
 	u.inv.write(t, u.oldClients)
@@ -101,16 +101,17 @@ func (u *upgrade) thereAndBack() {
 
 // tryToRoll upgrades one node of a running old cluster, which must name the right way and harm nothing.
 func (u *upgrade) tryToRoll() {
-	if u.oldClients.version(u.t) < 2 {
-		u.restartWith(true) // a node of the first release cannot go back
-		return
-	}
-	n := u.nodes.Node("c2")
+	n := u.nodes.Node("b2")
 	require.NoError(u.t, n.Stop())
 	u.nodes.Install(n, false)
 	require.NoError(u.t, n.Start())
-	u.awaitLog(n, "stop all nodes, install cairn "+version.Release)
-	u.restartWith(true)
+	reason, err := n.WaitRejected(u.t.Context())
+	require.NoError(u.t, err)
+	require.Contains(u.t, reason, "stop all nodes, install cairn "+version.Release)
+	if u.oldClients.version(u.t) > 1 { // a node of the first release cannot go back
+		u.nodes.Install(n, true)
+		require.NoError(u.t, errors.Join(n.Start(), n.WaitReady(u.t.Context())))
+	}
 }
 
 // withoutOneNode upgrades an old cluster while a node is down. That node then returns with its release.
@@ -133,7 +134,7 @@ func (u *upgrade) withoutOneNode() {
 	u.inv.verify(t, u.newClients, "after the upgrade")
 
 	require.NoError(t, late.Start())
-	u.awaitLog(late, "install cairn "+version.Release)
+	u.awaitLog(late.Log, "install cairn "+version.Release)
 	u.inv.write(t, u.newClients)
 	late.Kill()
 	u.nodes.Install(late, false)
@@ -142,20 +143,33 @@ func (u *upgrade) withoutOneNode() {
 	u.inv.verify(t, u.newClients, "with all nodes")
 
 	if canMount() {
-		mount := u.oldClients.try(t, "mount", "--foreground", plain, mountPoint(t))
-		require.NotZero(t, mount.exit)
-		require.Contains(t, mount.stderr, version.Previous+" or later")
+		u.tryOldMount()
 	}
 }
 
-// awaitLog waits until a node has logged a text, and empties its log.
-func (u *upgrade) awaitLog(n *testproc.Node, text string) {
+// tryOldMount requires that a mount of the old release is told the step, and does not work. A mount
+// names its release only after it has opened its session, so it may be attached by then.
+func (u *upgrade) tryOldMount() {
+	t, dir := u.t, mountPoint(u.t)
+	log, err := os.Create(filepath.Join(t.TempDir(), "mount.log"))
+	require.NoError(t, err)
+	defer log.Close()
+	mount := &daemon{cmd: u.oldClients.command(t.Context(), "mount", "--foreground", plain, dir)}
+	mount.cmd.Stderr = log
+	require.NoError(t, mount.cmd.Start())
+	defer mount.kill()
+	u.awaitLog(log.Name(), version.Previous+" or later")
+	_, err = os.ReadFile(filepath.Join(dir, "large"))
+	require.Error(t, err)
+}
+
+func (u *upgrade) awaitLog(file, text string) {
 	eventually(u.t, func() error {
-		log, err := os.ReadFile(n.Log)
+		log, err := os.ReadFile(file)
 		if err == nil && !strings.Contains(string(log), text) {
-			err = fmt.Errorf("%s has not logged %q:\n%s", n.Name, text, log[max(0, len(log)-2000):])
+			err = fmt.Errorf("%s lacks %q:
+%s", file, text, log[max(0, len(log)-2000):])
 		}
 		return err
 	})
-	require.NoError(u.t, os.Truncate(n.Log, 0))
 }
