@@ -167,8 +167,7 @@ func (u *upgrade) awaitLog(file, text string) {
 	eventually(u.t, func() error {
 		log, err := os.ReadFile(file)
 		if err == nil && !strings.Contains(string(log), text) {
-			err = fmt.Errorf("%s lacks %q:
-%s", file, text, log[max(0, len(log)-2000):])
+			err = fmt.Errorf("%s lacks %q:\n%s", file, text, log[max(0, len(log)-2000):])
 		}
 		return err
 	})
