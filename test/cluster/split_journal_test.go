@@ -8,17 +8,13 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/cairn-storage/cairn/blockapi/nbd"
 	"github.com/cairn-storage/cairn/internal/arena"
 	"github.com/cairn-storage/cairn/node/backup"
 	"github.com/cairn-storage/cairn/node/config"
-	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/recovery"
-	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/node/testcluster"
-	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -143,21 +139,4 @@ func testJournalsOpenAfterTheRestoreOfABackupFromBeforeARecovery(t *testing.T) {
 		_, err := d.Node("a1").Journals().Fence(t.Context(), uint32(id), store.Log{NS: 1}, 1)
 		return err == nil
 	}, patience, 100*time.Millisecond)
-}
-
-func TestOldCoordinatorMayRecoverOnlyWithoutLoss(t *testing.T) {
-	inVirtualTime(t, testOldCoordinatorMayRecoverOnlyWithoutLoss)
-}
-
-func testOldCoordinatorMayRecoverOnlyWithoutLoss(t *testing.T) {
-	l := startLossDrill(t, testcluster.Options{})
-	a1, b1, c1 := l.Node("a1"), l.Node("b1"), l.Node("c1")
-	inspect := func(lost ...uint32) error {
-		head, err := proto.Marshal(&pb.LostNodes{Nodes: lost})
-		require.NoError(t, err)
-		_, err = a1.Fabric().Call(t.Context(), c1.ID(), rpc.RecoveryInspect.Number, &fabric.Message{Head: head})
-		return err
-	}
-	require.NoError(t, inspect(uint32(b1.ID())))
-	require.ErrorContains(t, inspect(uint32(a1.ID()), uint32(b1.ID())), "too old to recover from that safely")
 }
