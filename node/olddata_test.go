@@ -89,8 +89,11 @@ func TestOldClusterIsRaisedWithoutANodeThatIsDown(t *testing.T) {
 		stop()
 	}
 	a := c.startNew(0)
-	a.noteQuorumLost()
-	require.Never(t, a.isReady, time.Second, 50*time.Millisecond, "it has spare writer numbers, but must not serve")
+	require.NotZero(t, a.id.SpareWriters)
+	writer, err := a.spareWriter()
+	require.NoError(t, err)
+	require.Zero(t, writer, "it must not start to serve reads without a quorum")
+	require.False(t, a.isReady())
 	b := c.startNew(1)
 	await(t, a.Ready())
 	await(t, b.Ready())
