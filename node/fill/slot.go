@@ -44,7 +44,7 @@ func (f *Filler) fillSlot(ctx context.Context, p *Progress, pg *placement.PG) er
 		switch {
 		case err == nil:
 			f.note(p, n)
-		case store.Is(err, store.KindStaleMap) && f.outdated(pg):
+		case store.Is(err, store.KindStaleMap) && f.outdated(ctx, pg):
 			return errSuperseded
 		case !errors.Is(err, errNotRebuilt) || ctx.Err() != nil:
 			return err // of this disk, or the row has changed: no use to go on
@@ -103,8 +103,12 @@ func (f *Filler) mine(p *Progress) *placement.PG {
 	return row
 }
 
-// outdated reports whether this node has a newer row of the group.
-func (f *Filler) outdated(pg *placement.PG) bool {
+// outdated reports whether the root has a newer row of the group. Another node may have fenced this
+// one's disk with that row before the row arrives here.
+func (f *Filler) outdated(ctx context.Context, pg *placement.PG) bool {
+	if f.cfg.Root.Sync(ctx) != nil {
+		return false
+	}
 	row := f.cfg.Root.View().PG(pg.ID)
 	return row != nil && row.Gen > pg.Gen
 }
