@@ -2,7 +2,7 @@
 // identities, encryption keys, audit and monitoring. It has no code of its own.
 //
 // It is on floor 3 (see docs/architecture.md) and imports internal and store. It has floors
-// of its own, from the top: api; kms; audit and monitor; iam and table.
+// of its own, from the top: api; keyops; caller; kms; audit and monitor; iam and table.
 //
 // Start with iam/doc.go, which describes how every request is authenticated and authorized.
 //
@@ -17,6 +17,8 @@
 //	iam/analyzer    finds external access and explains decisions
 //	iam/keysource   finds and renews the access key of a client
 //	iam/iamtest     callers with given policies, for tests
+//	caller          who asks for an operation, and how the operation authorizes itself
+//	keyops          the changes of keys, for callers
 //	kms             keys that wrap data keys, with their policies and grants
 //	kms/rootkey     the root keys: local, or in Vault
 //	audit           audit records; history stores them and trail delivers them to buckets

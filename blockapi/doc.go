@@ -28,7 +28,8 @@
 //
 //	machine         the state machine of volumes, snapshots and clones, and its typed client
 //	catalog         ids and names of volumes in the name registry
-//	control         the management operations that all APIs share; controltest fakes the host
+//	control         manages volumes and snapshots; controltest fakes the host
+//	volumeops       the operations of all APIs, which authorize their callers
 //	ec2             the volume and snapshot operations of the EC2 API
 //	ebs             the EBS direct APIs
 //	transfer        export of snapshots to any S3 store, and import from it

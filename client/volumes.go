@@ -155,6 +155,7 @@ type CreateVolumeRequest struct {
 	Type          string            `json:"type,omitempty"` // an EBS volume type, such as gp3, or unlimited
 	IOPS          uint32            `json:"iops,omitempty"`
 	ThroughputMiB uint32            `json:"throughput_mib,omitempty"` // per second
+	Zone          string            `json:"zone,omitempty"`           // for policies and EC2; the data spans all zones
 	From          string            `json:"from,omitempty"`           // a snapshot or volume to clone
 	Encrypted     bool              `json:"encrypted,omitempty"`
 	Key           string            `json:"key,omitempty"`          // a KMS key's alias or ID; empty means the default key

@@ -24,6 +24,7 @@
 //	intent      runs its commands across the ranges of a filesystem that was split
 //	catalog     ids, names and settings of filesystems in the name registry
 //	efs         the EFS API
+//	fileops     the operations of EFS and the admin API, which authorize their callers
 //	guard       authorizes mounts and confines them to their access points
 //	qos         throughput limits
 //	quota       account quotas across filesystems

@@ -17,6 +17,7 @@
 // # Folder map
 //
 //	admin       the admin API over HTTP: status, operations, Prometheus metrics
+//	manage      the operations that only the admin API has, which authorize their callers
 //	operator    evictions, upgrades and Secrets of a cluster in Kubernetes
 //	console     the web console; backend calls the APIs, session has the cookies, ui the components
 //	inspect     the load and diagnostics of every node, for `cairn top` and support bundles

@@ -45,5 +45,6 @@ func (s *Server) singleRestores() *single.Cluster {
 	return &single.Cluster{
 		Store: s.cfg.Engine.Store(), Machines: StateMachines(), ClusterKey: s.node.ClusterKey(), RootKeys: s.cfg.RootKeys, Region: s.cfg.Settings.Region,
 		IAM: s.iam, Keys: s.kms, BucketKeys: s.bucketKeys, Volumes: s.volumes.Service, Files: s.files.Catalog, S3: s.s3, Logger: s.cfg.Logger,
+		VolumeOps: s.volumes.Ops, FileOps: s.files.Ops,
 	}
 }

@@ -54,6 +54,7 @@ func (s *Server) rebuildAdmin() error {
 	running := admin.Services{Audit: s.audit, Files: s.files}
 	if s.volumes != nil {
 		running.Volumes = s.volumes.Service
+		running.VolumeOps = s.volumes.Ops
 		running.NBD = s.volumes.Addr()
 		running.SecuredNBD = s.volumes.Secured
 	}

@@ -50,17 +50,6 @@ func (i *Identity) AdminAccess(from *Origin, action string, narrow ...string) (A
 	if action == ActionRead {
 		candidates = append(candidates, ActionReadAccount)
 	}
-	var barred error
-	if action == ActionAdminister {
-		var explicit bool
-		explicit, barred = i.barredFromAdministering(from)
-		if explicit {
-			return AdminAccess{}, barred
-		}
-	}
-	if barred != nil {
-		candidates = nil
-	}
 	candidates = append(candidates, narrow...)
 	access := AdminAccess{Acting: i}
 	open := false
@@ -83,9 +72,6 @@ func (i *Identity) AdminAccess(from *Origin, action string, narrow ...string) (A
 		access.EveryAccount = access.EveryAccount || named && name == action && v.Allowed()
 		access.Acting = access.Acting.widened(q)
 	}
-	if !open && barred != nil {
-		return AdminAccess{}, barred
-	}
 	if !open {
 		r := &Request{Action: action, Resource: "*", Origin: from}
 		return AdminAccess{}, &store.Error{
@@ -93,27 +79,17 @@ func (i *Identity) AdminAccess(from *Origin, action string, narrow ...string) (A
 			Hint: "see the policies CairnReadOnlyAccess and CairnAdministratorAccess",
 		}
 	}
+	if action == ActionAdminister && i.barredFromAllKeys(from) {
+		access.EveryAccount = false
+	}
 	return access, nil
 }
 
-// barredFromAdministering refuses [ActionAdminister] to a caller from whom IAM keeps all access
-// keys. An explicit denial closes the narrow actions too; a limit of the credentials does not.
-func (i *Identity) barredFromAdministering(from *Origin) (explicit bool, err error) {
-	if i.Decide(&Request{Action: ActionAdminister, Resource: "*", Origin: from}).Decision == policy.Deny {
-		return false, nil // that denial is the one to report
-	}
-	r := &Request{Action: actionCreateKey, Resource: "*", Owner: i.CanonicalID, Origin: from}
-	v := i.Decide(r)
-	var hint string
-	switch {
-	case v.By == LayerCredentials:
-		hint = "use an access key, a role, or GetSessionToken with an MFA code"
-	case v.Decision == policy.Deny:
-		hint = "this denial also closes " + ActionAdminister + "; use the AWS APIs, or limit the denial to arn:aws:iam::*:*"
-	default:
-		return false, nil
-	}
-	return v.Decision == policy.Deny, &store.Error{Op: "admin call", Kind: store.KindDenied, Err: refusal(i.Sentence(r, v)), Hint: hint}
+// barredFromAllKeys reports whether a denial, or the type of its credentials, keeps all access keys
+// from the identity. It then changes no other account.
+func (i *Identity) barredFromAllKeys(from *Origin) bool {
+	v := i.Decide(&Request{Action: actionCreateKey, Resource: "*", Owner: i.CanonicalID, Origin: from})
+	return v.Decision == policy.Deny || v.By == LayerCredentials
 }
 
 func allowByName(policies []Source, q *policy.Request) bool {

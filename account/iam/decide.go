@@ -14,7 +14,7 @@ type Request struct {
 	Resource string // an ARN, or "*"
 	Owner    string // the canonical id of the resource's account; empty: the caller's
 	// Every says that the action is done to every resource that Resource matches; see [policy.Set].
-	// Without an Owner they may be of any account.
+	// Without an Owner they may be of any account. A bucket is listed with every prefix.
 	Every bool
 
 	Policy *policy.Policy // the resource's own, if it has one

@@ -9,9 +9,13 @@ import (
 
 // set returns what a request with Every is about.
 func (r *Request) set() *policy.Set {
+	many := strings.HasSuffix(r.Resource, "*")
 	everyAccount := r.Owner == ""
 	return &policy.Set{Varies: func(key string) bool {
-		return describesResource(key) || everyAccount && key == "aws:resourceaccount"
+		if key == "s3:prefix" {
+			return strings.HasPrefix(r.Action, "s3:ListBucket")
+		}
+		return many && (describesResource(key) || everyAccount && key == "aws:resourceaccount")
 	}}
 }
 

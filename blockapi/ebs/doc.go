@@ -17,7 +17,7 @@
 // bytes each, in the order of their indexes.
 //
 // The caller needs the action of the operation's name on each snapshot that it names; see
-// package permit.
+// package volumeops.
 //
 // Tokens of blocks and pages say what they are for and until when. They give no
 // rights: who may read a snapshot is asked at each call.

@@ -23,6 +23,7 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/control"
 	"github.com/cairn-storage/cairn/blockapi/control/controltest"
 	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/volumeops"
 	"github.com/cairn-storage/cairn/internal/uri"
 	"github.com/cairn-storage/cairn/store/memstore"
 )
@@ -47,7 +48,7 @@ func newEnv(t testing.TB) *env {
 	}
 	log := slog.New(slog.DiscardHandler)
 	h, err := New(Config{
-		Volumes: control.New(control.Config{Store: mem, Keys: controltest.Keys(mem), Host: controltest.NewHost(t, mem), Logger: log}),
+		Volumes: volumeops.New(control.New(control.Config{Store: mem, Keys: controltest.Keys(mem), Host: controltest.NewHost(t, mem), Logger: log}), "us-east-1", nil),
 		IAM:     users, Region: "us-east-1", Logger: log,
 	})
 	require.NoError(t, err)

@@ -12,8 +12,7 @@ import (
 	"github.com/cairn-storage/cairn/account/api/access"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/blockapi/catalog"
-	"github.com/cairn-storage/cairn/blockapi/control"
-	"github.com/cairn-storage/cairn/blockapi/permit"
+	"github.com/cairn-storage/cairn/blockapi/volumeops"
 	"github.com/cairn-storage/cairn/internal/clustertime"
 )
 
@@ -22,7 +21,7 @@ const Service = "ebs"
 
 // Config is what the API needs.
 type Config struct {
-	Volumes    *control.Service
+	Volumes    *volumeops.Service
 	IAM        *iam.Service
 	Region     string
 	Logger     *slog.Logger
@@ -31,9 +30,8 @@ type Config struct {
 
 // Handler serves the API. Make one with [New].
 type Handler struct {
-	volumes *control.Service
+	volumes *volumeops.Service
 	gate    *access.Gate
-	region  string
 	now     func() time.Time
 }
 
@@ -42,7 +40,7 @@ func New(cfg Config) (*Handler, error) {
 	gate, err := access.New(access.Config{
 		Service: Service, Unsigned: true, IAM: cfg.IAM, Region: cfg.Region, Logger: cfg.Logger, Registerer: cfg.Registerer,
 	})
-	return &Handler{volumes: cfg.Volumes, gate: gate, region: cfg.Region, now: clustertime.Now}, err
+	return &Handler{volumes: cfg.Volumes, gate: gate, now: clustertime.Now}, err
 }
 
 // Close takes the metrics back.
@@ -71,12 +69,9 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 type request struct {
 	*Handler
 	*access.Request
-	may   *permit.Check
 	id    catalog.SnapshotID // of the path
 	index uint32             // of the path
 }
-
-func (q *request) who() string { return q.Who.CanonicalID }
 
 // operation is what a method and a path ask for.
 type operation struct {
@@ -107,7 +102,7 @@ func (h *Handler) answer(r *access.Request, err error) *access.Reply {
 		if err := q.parsePath(op.path); err != nil {
 			return refusal(op.name, err)
 		}
-		a, err := q.run(op)
+		a, err := op.run(q)
 		if err != nil {
 			return refusal(op.name, err)
 		}
@@ -115,18 +110,6 @@ func (h *Handler) answer(r *access.Request, err error) *access.Reply {
 		return a
 	}
 	return refusal("", access.Errorf(http.StatusNotFound, "UnknownOperationException", "%s %s is not an operation of the EBS direct APIs.", r.Method, r.Path))
-}
-
-// run carries an operation out if the caller has its action on the snapshot in the path.
-// Operations ask for other snapshots themselves.
-func (q *request) run(op operation) (*access.Reply, error) {
-	q.may = &permit.Check{Request: q.Request, Volumes: q.volumes, Region: q.region, Action: Service + ":" + op.name}
-	if q.id != (catalog.SnapshotID{}) {
-		if _, err := q.may.Snapshot(q.id); err != nil {
-			return nil, err
-		}
-	}
-	return op.run(q)
 }
 
 // follows reports whether the request's path has the parts of a pattern.

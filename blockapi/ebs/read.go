@@ -63,13 +63,13 @@ func (q *request) window() (from uint32, most int, err error) {
 
 // list asks for a page until it has something or is the last: what is asked of the
 // rows at a time is bounded, and may be all holes.
-func (q *request) list(first catalog.SnapshotID) (*machine.Blocks, error) {
+func (q *request) list(page func(from uint32, most int) (*machine.Blocks, error)) (*machine.Blocks, error) {
 	from, most, err := q.window()
 	if err != nil {
 		return nil, err
 	}
 	for {
-		p, err := q.volumes.ChangedBlocks(q.Context(), q.who(), first, q.id, from, most)
+		p, err := page(from, most)
 		if err != nil || len(p.Blocks) > 0 || !p.More {
 			return p, err
 		}
@@ -88,7 +88,9 @@ func (q *request) page(p *machine.Blocks) (a blocks, until time.Time) {
 }
 
 func listBlocks(q *request) (*access.Reply, error) {
-	p, err := q.list(catalog.SnapshotID{})
+	p, err := q.list(func(from uint32, most int) (*machine.Blocks, error) {
+		return q.volumes.Blocks(q.Caller(), q.id.String(), from, most)
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -102,16 +104,16 @@ func listBlocks(q *request) (*access.Reply, error) {
 
 func listChangedBlocks(q *request) (*access.Reply, error) {
 	var first catalog.SnapshotID
-	if s := q.Query.Get("firstSnapshotId"); s != "" {
+	s := q.Query.Get("firstSnapshotId")
+	if s != "" {
 		var err error
 		if first, err = catalog.ParseSnapshotID(s); err != nil {
 			return nil, invalid("INVALID_SNAPSHOT_ID", "The snapshot ID %.40q is invalid.", s)
 		}
-		if _, err := q.may.Snapshot(first); err != nil {
-			return nil, err
-		}
 	}
-	p, err := q.list(first)
+	p, err := q.list(func(from uint32, most int) (*machine.Blocks, error) {
+		return q.volumes.ChangedBlocks(q.Caller(), s, q.id.String(), from, most)
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -134,7 +136,7 @@ func getBlock(q *request) (*access.Reply, error) {
 		return nil, invalid("INVALID_BLOCK_TOKEN", "The block token does not belong to this block, or has expired.")
 	}
 	p := q.volumes.BlockBuffer()
-	if err := q.volumes.ReadBlock(q.Context(), q.who(), q.id, q.index, p); err != nil {
+	if err := q.volumes.ReadBlock(q.Caller(), q.id.String(), q.index, p); err != nil {
 		q.volumes.FreeBlock(p)
 		return nil, err
 	}

@@ -6,14 +6,12 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"net/http"
-	"strconv"
 
 	"github.com/cairn-storage/cairn/account/api/access"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/blockapi/catalog"
 	"github.com/cairn-storage/cairn/blockapi/control"
 	"github.com/cairn-storage/cairn/blockapi/machine"
-	"github.com/cairn-storage/cairn/blockapi/permit"
 )
 
 // startRequest is the body of StartSnapshot.
@@ -50,12 +48,8 @@ func startSnapshot(q *request) (*access.Reply, error) {
 	if err := d.Decode(&x); err != nil {
 		return nil, invalid("INVALID_PARAMETER_VALUE", "The request body is not valid: %v", err)
 	}
-	var parent catalog.SnapshotID
-	if x.ParentSnapshotID != "" {
-		var err error
-		if parent, err = catalog.ParseSnapshotID(x.ParentSnapshotID); err != nil {
-			return nil, invalid("INVALID_SNAPSHOT_ID", "The snapshot ID %.40q is invalid.", x.ParentSnapshotID)
-		}
+	if _, err := catalog.ParseSnapshotID(x.ParentSnapshotID); err != nil && x.ParentSnapshotID != "" {
+		return nil, invalid("INVALID_SNAPSHOT_ID", "The snapshot ID %.40q is invalid.", x.ParentSnapshotID)
 	}
 	switch {
 	case x.ParentSnapshotID != "" && x.Encrypted != nil:
@@ -72,10 +66,7 @@ func startSnapshot(q *request) (*access.Reply, error) {
 		timeout = uint32(*x.Timeout)
 	}
 	want := control.Encrypt{On: x.Encrypted != nil && *x.Encrypted, Key: x.KmsKeyArn}
-	if err := q.mayStart(&x, parent); err != nil {
-		return nil, err
-	}
-	s, err := q.volumes.StartSnapshot(q.Context(), q.who(), parent, want, &machine.StartSnapshot{
+	s, err := q.volumes.StartSnapshot(q.Caller(), q.Who.CanonicalID, x.ParentSnapshotID, want, &machine.StartSnapshot{
 		Token: x.ClientToken, Size: x.VolumeSize, Timeout: timeout,
 		SnapshotAttributes: machine.SnapshotAttributes{Description: x.Description, Tags: x.Tags},
 	})
@@ -84,28 +75,13 @@ func startSnapshot(q *request) (*access.Reply, error) {
 	}
 	key, sse := "", "none"
 	if s.Encryption.On() {
-		key, sse = q.volumes.KeyARN(q.Context(), q.region, s.Encryption.KeyID), "sse-kms"
+		key, sse = q.volumes.KeyARN(q.Context(), s.Encryption.KeyID), "sse-kms"
 	}
 	return document(http.StatusCreated, &startReply{
 		Description: s.Description, SnapshotID: s.ID.String(), OwnerID: iam.AccountID(s.Owner), Status: status(s.State),
 		StartTime: float64(s.Started) / 1000, VolumeSize: s.Size, BlockSize: machine.BlockSize, Tags: s.Tags,
 		ParentSnapshotID: x.ParentSnapshotID, KmsKeyArn: key, SseType: sse,
 	}), nil
-}
-
-// mayStart asks for the new snapshot, and for its parent, whose blocks it will show.
-func (q *request) mayStart(x *startRequest, parent catalog.SnapshotID) error {
-	keys := iam.Keys{"ebs:volumesize": {strconv.FormatUint(uint64(x.VolumeSize), 10)}}
-	if x.Description != "" {
-		keys["ebs:description"] = []string{x.Description}
-	}
-	if parent != (catalog.SnapshotID{}) {
-		keys["ebs:parentsnapshot"] = []string{permit.SnapshotARN(q.region, parent.String())}
-		if _, err := q.may.Snapshot(parent, keys, permit.RequestTags(x.Tags)); err != nil {
-			return err
-		}
-	}
-	return q.may.Create(permit.NewSnapshot(q.region, q.who(), x.VolumeSize).With(keys), x.Tags)
 }
 
 func status(s machine.SnapshotState) string {
@@ -128,7 +104,7 @@ func putBlock(q *request) (*access.Reply, error) {
 	case !bytes.Equal(sum, q.Sum[:]):
 		return nil, invalid("INVALID_BLOCK", "The checksum does not match the block that was received.")
 	}
-	if err := q.volumes.PutBlock(q.Context(), q.who(), q.id, q.index, q.Body); err != nil {
+	if err := q.volumes.PutBlock(q.Caller(), q.id.String(), q.index, q.Body); err != nil {
 		return nil, err
 	}
 	return &access.Reply{Status: http.StatusCreated, Header: checksummed(q.Sum, map[string]string{})}, nil
@@ -160,7 +136,7 @@ func completeSnapshot(q *request) (*access.Reply, error) {
 	if sum != nil && q.Header.Get("x-amz-Checksum-Aggregation-Method") != "LINEAR" {
 		return nil, invalid("INVALID_PARAMETER_VALUE", "x-amz-Checksum-Aggregation-Method must be LINEAR.")
 	}
-	s, err := q.volumes.CompleteSnapshot(q.Context(), q.who(), q.id, int(count), sum)
+	s, err := q.volumes.CompleteSnapshot(q.Caller(), q.id.String(), int(count), sum)
 	if err != nil {
 		return nil, err
 	}

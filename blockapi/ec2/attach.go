@@ -28,10 +28,10 @@ type attachment struct {
 func attachVolume(q *request) (result, error) {
 	id := q.volumeID("VolumeId")
 	x := &machine.Attach{Host: q.need("InstanceId"), Device: q.need("Device")}
-	if err := q.ready(q.onAttachment(id, x.Host)); err != nil {
+	if err := q.ready(); err != nil {
 		return nil, err
 	}
-	v, err := q.volumes.Attach(q.ctx, q.who, id, x)
+	v, err := q.volumes.Attach(q.caller, id.String(), x)
 	if err != nil {
 		return nil, err
 	}
@@ -46,10 +46,10 @@ func attachVolume(q *request) (result, error) {
 func detachVolume(q *request) (result, error) {
 	id, host, force := q.volumeID("VolumeId"), q.str("InstanceId"), q.flag("Force")
 	q.str("Device") // the instance says it all
-	if err := q.ready(q.onDetachment(id, &host)); err != nil {
+	if err := q.ready(); err != nil {
 		return nil, err
 	}
-	was, err := q.volumes.Detach(q.ctx, q.who, id, host, force)
+	was, err := q.volumes.Detach(q.caller, id.String(), host, force)
 	if err != nil {
 		return nil, err
 	}

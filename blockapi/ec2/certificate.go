@@ -37,13 +37,13 @@ func createClientCertificate(q *request) (result, error) {
 	if err != nil {
 		q.fail("InvalidParameterValue", "The parameter PublicKey must be base64.")
 	}
-	if err := q.ready(); err != nil {
+	if err := q.describe(); err != nil {
 		return nil, err
 	}
 	if q.nbd == nil {
 		return nil, apiError("UnsupportedOperation", "This node does not serve NBD with TLS, so it does not issue certificates. See nbd_tls in its configuration.")
 	}
-	who := q.may.Request.Who
+	who := q.caller.Who
 	c, err := q.nbd.Authority.Issue(who, key, life)
 	if err != nil {
 		return nil, err

@@ -67,7 +67,7 @@ func (p *params) page(ids bool) page {
 }
 
 // askedVolumes takes which volumes a request is about: those of its ids, or all of the
-// caller's, in pages.
+// caller's, in pages. They can be read after [request.describe].
 func (q *request) askedVolumes() (iter.Seq2[*control.Volume, error], page) {
 	var ids []catalog.VolumeID
 	for _, s := range q.list("VolumeId") {
@@ -75,11 +75,12 @@ func (q *request) askedVolumes() (iter.Seq2[*control.Volume, error], page) {
 	}
 	p := q.page(len(ids) > 0)
 	if len(ids) == 0 {
-		return q.volumes.Volumes(q.ctx, q.who, machine.VolumeActive, q.parseVolume(p.token)), p
+		after := q.parseVolume(p.token)
+		return func(yield func(*control.Volume, error) bool) { q.listing.Volumes(machine.VolumeActive, after)(yield) }, p
 	}
 	return func(yield func(*control.Volume, error) bool) {
 		for _, id := range ids {
-			v, err := q.volumes.Volume(q.ctx, q.who, id)
+			v, err := q.listing.Volume(id.String())
 			if err == nil && v.State == machine.VolumeRecoverable {
 				err = apiError("InvalidVolume.NotFound", "The volume '"+id.String()+"' does not exist.")
 			}
@@ -125,7 +126,7 @@ func describeVolumes(q *request) (result, error) {
 	from, page := q.askedVolumes()
 	keep := volumeFilters.read(q.params)
 	q.flag("IncludeManagedResources") // none are
-	if err := q.ready(); err != nil {
+	if err := q.describe(); err != nil {
 		return nil, err
 	}
 	return fill(page, "volumeSet", from, q.volume, keep, func(v *volumeItem) string { return v.VolumeID })

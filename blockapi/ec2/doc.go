@@ -1,15 +1,14 @@
 // Package ec2 speaks the part of the EC2 Query API that is about volumes and
 // snapshots: form parameters in, XML out. It decides nothing: operations are those
-// of package control, and this package owns the one table from their errors to EC2's
+// of package volumeops, and this package owns the one table from their errors to EC2's
 // codes ([rules]).
 //
 // # Contract
 //
 // A request is answered as EC2 answers it, or refused. A parameter that an operation
 // does not know is refused too: to ignore it would be to promise what it asks for.
-// Then the caller must have the operation's action on every resource that it names
-// ([request.ready]), or the answer is UnauthorizedOperation. With DryRun nothing happens
-// after that, and the answer is EC2's for "it would have worked".
+// An operation that refuses its caller is UnauthorizedOperation. With DryRun it ends once
+// it is authorized, and the answer is EC2's for "it would have worked".
 //
 // What a cluster has no use for is answered with what is so: every volume is fast at
 // once, there is one region, and instances are the hosts that volumes are attached

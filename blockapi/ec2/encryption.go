@@ -21,7 +21,7 @@ func (q *request) keyOf(e *machine.Encryption) string {
 	if !e.On() {
 		return ""
 	}
-	return q.volumes.KeyARN(q.ctx, q.region, e.KeyID)
+	return q.volumes.KeyARN(q.ctx, e.KeyID)
 }
 
 // dataKey names the data key of a snapshot, which all of its family have.
@@ -50,8 +50,8 @@ func encryptionByDefault(q *request) (result, error) {
 	if err := q.ready(); err != nil {
 		return nil, err
 	}
-	x, err := q.volumes.EncryptByDefault(q.ctx, q.who)
-	return &byDefault{Encrypted: x.On}, err
+	on, err := q.volumes.EncryptsByDefault(q.caller)
+	return &byDefault{Encrypted: on}, err
 }
 
 // setEncryptionByDefault turns it on or off.
@@ -60,8 +60,7 @@ func setEncryptionByDefault(on bool) func(*request) (result, error) {
 		if err := q.ready(); err != nil {
 			return nil, err
 		}
-		err := q.volumes.SetEncryptByDefault(q.ctx, q.who, func(x *control.EncryptByDefault) { x.On = on })
-		return &byDefault{Encrypted: on}, err
+		return &byDefault{Encrypted: on}, q.volumes.EncryptByDefault(q.caller, on)
 	}
 }
 
@@ -75,8 +74,7 @@ func getDefaultKey(q *request) (result, error) {
 	if err := q.ready(); err != nil {
 		return nil, err
 	}
-	id, err := q.volumes.Key(q.ctx, q.who, "")
-	return &defaultKey{Key: q.volumes.KeyARN(q.ctx, q.region, id)}, err
+	return q.defaultKey(q.volumes.DefaultKey(q.caller))
 }
 
 func modifyDefaultKey(q *request) (result, error) {
@@ -84,19 +82,19 @@ func modifyDefaultKey(q *request) (result, error) {
 	if err := q.ready(); err != nil {
 		return nil, err
 	}
-	id, err := q.volumes.Key(q.ctx, q.who, name)
-	if err != nil {
-		return nil, err
-	}
-	return &defaultKey{Key: q.volumes.KeyARN(q.ctx, q.region, id)}, q.volumes.SetEncryptByDefault(q.ctx, q.who, func(x *control.EncryptByDefault) { x.Key = id })
+	return q.defaultKey(q.volumes.SetDefaultKey(q.caller, name))
 }
 
 func resetDefaultKey(q *request) (result, error) {
 	if err := q.ready(); err != nil {
 		return nil, err
 	}
-	if err := q.volumes.SetEncryptByDefault(q.ctx, q.who, func(x *control.EncryptByDefault) { x.Key = "" }); err != nil {
+	return q.defaultKey(q.volumes.SetDefaultKey(q.caller, ""))
+}
+
+func (q *request) defaultKey(id string, err error) (result, error) {
+	if err != nil {
 		return nil, err
 	}
-	return getDefaultKey(q)
+	return &defaultKey{Key: q.volumes.KeyARN(q.ctx, id)}, nil
 }

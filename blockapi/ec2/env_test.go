@@ -20,6 +20,7 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/control/controltest"
 	"github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/blockapi/nbdauth"
+	"github.com/cairn-storage/cairn/blockapi/volumeops"
 	"github.com/cairn-storage/cairn/store/memstore"
 )
 
@@ -72,9 +73,10 @@ func newEnv(t testing.TB) *env {
 	})
 	authority, err := nbdauth.NewAuthority(users, [32]byte{1})
 	require.NoError(t, err)
+	zones := func() []string { return []string{"a", "b", "rack-7"} }
 	e.Handler, err = New(Config{
-		Volumes: volumes, NBD: &NBD{Authority: authority, Roots: func() []*x509.Certificate { return nil }},
-		IAM: users, Region: "us-east-1", Zones: func() []string { return []string{"a", "b", "rack-7"} }, Logger: log,
+		Volumes: volumeops.New(volumes, "us-east-1", zones), NBD: &NBD{Authority: authority, Roots: func() []*x509.Certificate { return nil }},
+		IAM: users, Region: "us-east-1", Zones: zones, Logger: log,
 	})
 	require.NoError(t, err)
 	return e

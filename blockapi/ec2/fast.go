@@ -1,8 +1,7 @@
 package ec2
 
 import (
-	"slices"
-
+	"github.com/cairn-storage/cairn/account/caller"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/blockapi/catalog"
 	"github.com/cairn-storage/cairn/blockapi/control"
@@ -46,43 +45,24 @@ func (q *request) fastTargets() (ids []catalog.SnapshotID, zones []string) {
 }
 
 func enableFastSnapshotRestores(q *request) (result, error) {
-	ids, zones := q.fastTargets()
-	if err := q.ready(q.onRestores(ids, zones)...); err != nil {
-		return nil, err
-	}
-	x := &changedFast{}
-	for _, id := range ids {
-		for _, z := range zones {
-			f, err := q.volumes.EnableFast(q.ctx, q.who, id, z)
-			if err != nil {
-				return nil, err
-			}
-			x.Successful.add(q.fast(f, "enabled"))
-		}
-	}
-	return x, nil
+	return q.changeFast(q.volumes.EnableFast, "enabled")
 }
 
 func disableFastSnapshotRestores(q *request) (result, error) {
+	return q.changeFast(q.volumes.DisableFast, "disabled")
+}
+
+func (q *request) changeFast(change func(*caller.Caller, []catalog.SnapshotID, []string) ([]*control.Fast, error), state string) (result, error) {
 	ids, zones := q.fastTargets()
-	if err := q.ready(q.onRestores(ids, zones)...); err != nil {
+	if err := q.ready(); err != nil {
 		return nil, err
 	}
-	all, err := q.volumes.Fast(q.ctx, q.who)
-	if err != nil {
-		return nil, err
-	}
+	changed, err := change(q.caller, ids, zones)
 	x := &changedFast{}
-	for _, f := range all {
-		if !slices.Contains(ids, f.Snapshot) || !slices.Contains(zones, f.Zone) {
-			continue
-		}
-		if err := q.volumes.DisableFast(q.ctx, f); err != nil {
-			return nil, err
-		}
-		x.Successful.add(q.fast(f, "disabled"))
+	for _, f := range changed {
+		x.Successful.add(q.fast(f, state))
 	}
-	return x, nil
+	return x, err
 }
 
 type describedFast struct {
@@ -102,10 +82,10 @@ var fastFilters = filters[*fastItem]{
 func describeFastSnapshotRestores(q *request) (result, error) {
 	q.page(false) // there is one page
 	keep := fastFilters.read(q.params)
-	if err := q.ready(); err != nil {
+	if err := q.describe(); err != nil {
 		return nil, err
 	}
-	all, err := q.volumes.Fast(q.ctx, q.who)
+	all, err := q.listing.Fast()
 	x := &describedFast{}
 	for _, f := range all {
 		if item := q.fast(f, "enabled"); keep(&item) {

@@ -2,6 +2,7 @@ package ec2
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"net/http"
 	"time"
@@ -9,9 +10,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/cairn-storage/cairn/account/api/access"
+	"github.com/cairn-storage/cairn/account/caller"
 	"github.com/cairn-storage/cairn/account/iam"
-	"github.com/cairn-storage/cairn/blockapi/control"
-	"github.com/cairn-storage/cairn/blockapi/permit"
+	"github.com/cairn-storage/cairn/blockapi/volumeops"
 	"github.com/cairn-storage/cairn/internal/clustertime"
 )
 
@@ -20,7 +21,7 @@ const Service = "ec2"
 
 // Config is what the API needs.
 type Config struct {
-	Volumes *control.Service
+	Volumes *volumeops.Service
 	IAM     *iam.Service
 	Region  string
 	// Zones returns the names of the cluster's zones.
@@ -32,7 +33,7 @@ type Config struct {
 
 // Handler serves the API. Make one with [New].
 type Handler struct {
-	volumes *control.Service
+	volumes *volumeops.Service
 	iam     *iam.Service
 	gate    *access.Gate
 	region  string
@@ -61,10 +62,12 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 type request struct {
 	*Handler
 	*params
-	may  *permit.Check
-	ctx  context.Context
-	who  string // canonical id
-	host string // that the request was sent to
+	caller  *caller.Caller
+	listing *volumeops.Listing // set by describe
+	action  string             // with its service
+	ctx     context.Context
+	who     string // canonical id
+	host    string // that the request was sent to
 }
 
 func (h *Handler) answer(r *access.Request, err error) *access.Reply {
@@ -81,10 +84,29 @@ func (h *Handler) answer(r *access.Request, err error) *access.Reply {
 		return refusal(r, "", apiError("InvalidAction", "The action "+action+" is not valid for this web service, or Cairn does not support it."))
 	}
 	p.str("Version")
-	may := &permit.Check{Request: r, Volumes: h.volumes, Region: h.region, Action: Service + ":" + action}
-	result, err := run(&request{Handler: h, params: p, may: may, ctx: r.Context(), who: r.Who.CanonicalID, host: r.Host})
+	result, err := run(&request{Handler: h, params: p, caller: r.Caller(), action: Service + ":" + action, ctx: r.Context(), who: r.Who.CanonicalID, host: r.Host})
+	if errors.Is(err, caller.ErrDryRun) {
+		err = apiError("DryRunOperation", "Request would have succeeded, but DryRun flag is set.")
+	}
 	if err != nil {
 		return refusal(r, action, err)
 	}
 	return document(r, action, result)
+}
+
+// ready ends the decoding of a request, and returns the first mistake in its parameters.
+func (q *request) ready() error {
+	if q.flag("DryRun") {
+		q.caller.DryRun()
+	}
+	return q.mistake()
+}
+
+// describe is ready for an action that has no resource.
+func (q *request) describe() (err error) {
+	if err := q.ready(); err != nil {
+		return err
+	}
+	q.listing, err = q.volumes.Describe(q.caller, q.action)
+	return err
 }

@@ -62,11 +62,11 @@ func describeInstances(q *request) (result, error) {
 	ids := q.list("InstanceId")
 	q.page(len(ids) > 0) // there is one page
 	keep := instanceFilters.read(q.params)
-	if err := q.ready(); err != nil {
+	if err := q.describe(); err != nil {
 		return nil, err
 	}
 	hosts := map[string]*instanceItem{}
-	for v, err := range q.volumes.Volumes(q.ctx, q.who, machine.VolumeActive, catalog.VolumeID{}) {
+	for v, err := range q.listing.Volumes(machine.VolumeActive, catalog.VolumeID{}) {
 		if err != nil {
 			return nil, err
 		}

@@ -48,10 +48,10 @@ func lockSnapshot(q *request) (result, error) {
 	if q.oneOf("LockMode", "governance", "compliance") == "compliance" {
 		x.Mode = machine.LockCompliance
 	}
-	if err := q.ready(q.onSnapshot(id)); err != nil {
+	if err := q.ready(); err != nil {
 		return nil, err
 	}
-	s, err := q.volumes.Lock(q.ctx, q.who, id, x)
+	s, err := q.volumes.Lock(q.caller, id.String(), x)
 	if err != nil {
 		return nil, err
 	}
@@ -65,10 +65,10 @@ type unlockedSnapshot struct {
 
 func unlockSnapshot(q *request) (result, error) {
 	id := q.snapshotID("SnapshotId")
-	if err := q.ready(q.onSnapshot(id)); err != nil {
+	if err := q.ready(); err != nil {
 		return nil, err
 	}
-	return &unlockedSnapshot{SnapshotID: id.String()}, q.volumes.Unlock(q.ctx, q.who, id)
+	return &unlockedSnapshot{SnapshotID: id.String()}, q.volumes.Unlock(q.caller, id.String())
 }
 
 // lockFilters are the filters of DescribeLockedSnapshots.
@@ -79,7 +79,7 @@ var lockFilters = filters[*lockItem]{
 func describeLockedSnapshots(q *request) (result, error) {
 	from, page := q.askedSnapshots(false, false)
 	filter := lockFilters.read(q.params)
-	if err := q.ready(); err != nil {
+	if err := q.describe(); err != nil {
 		return nil, err
 	}
 	item := func(s *control.Snapshot) lockItem {

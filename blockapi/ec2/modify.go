@@ -53,14 +53,14 @@ func modifyVolume(q *request) (result, error) {
 	id := q.volumeID("VolumeId")
 	x := &machine.Modify{Size: q.num("Size"), IOPS: q.num("Iops"), Throughput: q.num("Throughput"), MultiAttach: q.maybe("MultiAttachEnabled")}
 	x.Type, x.ChangeType = q.volumeType()
-	if err := q.ready(q.onModification(id, x)); err != nil {
+	if err := q.ready(); err != nil {
 		return nil, err
 	}
-	m, err := q.volumes.Modify(q.ctx, q.who, id, x)
+	v, err := q.volumes.Modify(q.caller, id.String(), x)
 	if err != nil {
 		return nil, err
 	}
-	return &modifiedVolume{Modification: modificationOf(id, m)}, nil
+	return &modifiedVolume{Modification: modificationOf(id, &v.Modification)}, nil
 }
 
 // modificationFilters are the filters of DescribeVolumesModifications.
@@ -81,7 +81,7 @@ var modificationFilters = filters[*modificationItem]{
 func describeVolumesModifications(q *request) (result, error) {
 	from, page := q.askedVolumes()
 	filter := modificationFilters.read(q.params)
-	if err := q.ready(); err != nil {
+	if err := q.describe(); err != nil {
 		return nil, err
 	}
 	return fill(page, "volumeModificationSet", from,

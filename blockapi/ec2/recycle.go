@@ -16,7 +16,7 @@ type binnedSnapshot struct {
 
 func listSnapshotsInRecycleBin(q *request) (result, error) {
 	from, page := q.askedSnapshots(false, true)
-	if err := q.ready(); err != nil {
+	if err := q.describe(); err != nil {
 		return nil, err
 	}
 	return fill(page, "snapshotSet", from,
@@ -35,13 +35,10 @@ type restoredSnapshot struct {
 
 func restoreSnapshotFromRecycleBin(q *request) (result, error) {
 	id := q.snapshotID("SnapshotId")
-	if err := q.ready(q.onSnapshot(id)); err != nil {
+	if err := q.ready(); err != nil {
 		return nil, err
 	}
-	if err := q.volumes.RestoreSnapshot(q.ctx, q.who, id); err != nil {
-		return nil, err
-	}
-	s, err := q.volumes.Snapshot(q.ctx, q.who, id)
+	s, err := q.volumes.RestoreSnapshot(q.caller, id.String())
 	if err != nil {
 		return nil, err
 	}
@@ -68,22 +65,22 @@ func listVolumesInRecycleBin(q *request) (result, error) {
 		ids[s] = true
 	}
 	page := q.page(len(ids) > 0)
-	from := q.volumes.Volumes(q.ctx, q.who, machine.VolumeRecoverable, q.parseVolume(page.token))
-	if err := q.ready(); err != nil {
+	after := q.parseVolume(page.token)
+	if err := q.describe(); err != nil {
 		return nil, err
 	}
 	item := func(v *control.Volume) binnedVolume {
 		return binnedVolume{v.ID.String(), v.Type.String(), "recoverable", v.Size, v.Performance().IOPS, v.Throughput, q.zoneName(v.Zone), stamp(v.Created), stamp(v.Until)}
 	}
-	return fill(page, "volumeSet", from, item,
+	return fill(page, "volumeSet", q.listing.Volumes(machine.VolumeRecoverable, after), item,
 		func(v *binnedVolume) bool { return len(ids) == 0 || ids[v.VolumeID] },
 		func(v *binnedVolume) string { return v.VolumeID })
 }
 
 func restoreVolumeFromRecycleBin(q *request) (result, error) {
 	id := q.volumeID("VolumeId")
-	if err := q.ready(q.onVolume(id)); err != nil {
+	if err := q.ready(); err != nil {
 		return nil, err
 	}
-	return &done{Return: true}, q.volumes.Restore(q.ctx, q.who, id)
+	return &done{Return: true}, q.volumes.Restore(q.caller, id.String())
 }

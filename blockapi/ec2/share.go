@@ -1,6 +1,7 @@
 package ec2
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/cairn-storage/cairn/account/iam"
@@ -28,10 +29,10 @@ type snapshotAttribute struct {
 
 func describeSnapshotAttribute(q *request) (result, error) {
 	id, name := q.snapshotID("SnapshotId"), q.oneOf("Attribute", permission, "productCodes")
-	if err := q.ready(q.onSnapshot(id)); err != nil {
+	if err := q.ready(); err != nil {
 		return nil, err
 	}
-	s, err := q.volumes.Snapshot(q.ctx, q.who, id)
+	s, err := q.volumes.SnapshotAttribute(q.caller, id.String())
 	if err != nil {
 		return nil, err
 	}
@@ -77,18 +78,18 @@ func modifySnapshotAttribute(q *request) (result, error) {
 	if len(add)+len(remove) == 0 {
 		q.fail("MissingParameter", "The request must name users or a group to add or to remove")
 	}
-	if err := q.ready(q.onSnapshot(id, sharingKeys("add", add), sharingKeys("remove", remove))); err != nil {
+	if err := q.ready(); err != nil {
 		return nil, err
 	}
-	x := &machine.ShareSnapshot{}
-	var err error
-	if x.Add, err = q.share(x, add, true); err == nil {
-		x.Remove, err = q.share(x, remove, false)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return &done{Return: true}, q.volumes.Share(q.ctx, q.who, id, x)
+	keys := sharingKeys("add", add)
+	maps.Copy(keys, sharingKeys("remove", remove))
+	return &done{Return: true}, q.volumes.Share(q.caller, id.String(), keys, func() (x *machine.ShareSnapshot, err error) {
+		x = &machine.ShareSnapshot{}
+		if x.Add, err = q.share(x, add, true); err == nil {
+			x.Remove, err = q.share(x, remove, false)
+		}
+		return x, err
+	})
 }
 
 func (p *params) permissions(name string) (who []permissionItem) {
@@ -134,10 +135,10 @@ func (q *request) share(x *machine.ShareSnapshot, who []permissionItem, yes bool
 func resetSnapshotAttribute(q *request) (result, error) {
 	id := q.snapshotID("SnapshotId")
 	q.oneOf("Attribute", permission)
-	if err := q.ready(q.onSnapshot(id)); err != nil {
+	if err := q.ready(); err != nil {
 		return nil, err
 	}
-	return &done{Return: true}, q.volumes.Share(q.ctx, q.who, id, &machine.ShareSnapshot{Reset: true})
+	return &done{Return: true}, q.volumes.Unshare(q.caller, id.String())
 }
 
 // publicState is the answer about public access to a user's snapshots.
@@ -153,7 +154,7 @@ func getPublicAccess(q *request) (result, error) {
 	if err := q.ready(); err != nil {
 		return nil, err
 	}
-	s, err := q.volumes.PublicSharing(q.ctx, q.who)
+	s, err := q.volumes.PublicSharing(q.caller)
 	return &publicState{State: publicStates[s]}, err
 }
 
@@ -162,7 +163,7 @@ func (q *request) setPublicAccess(state string) (result, error) {
 		return nil, err
 	}
 	n := slices.Index(publicStates, state)
-	return &publicState{State: state}, q.volumes.SetPublicSharing(q.ctx, q.who, control.Sharing(n))
+	return &publicState{State: state}, q.volumes.SetPublicSharing(q.caller, control.Sharing(n))
 }
 
 func enablePublicBlock(q *request) (result, error) {

@@ -78,10 +78,10 @@ type createdSnapshot struct {
 func createSnapshot(q *request) (result, error) {
 	id := q.volumeID("VolumeId")
 	a := machine.SnapshotAttributes{Description: q.str("Description"), Tags: q.tags("snapshot")}
-	if err := q.ready(q.onNewSnapshot(id, a.Tags)); err != nil {
+	if err := q.ready(); err != nil {
 		return nil, err
 	}
-	s, err := q.volumes.TakeSnapshot(q.ctx, q.who, id, "", a)
+	s, err := q.volumes.TakeSnapshot(q.caller, id.String(), "", a, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -103,10 +103,10 @@ func copySnapshot(q *request) (result, error) {
 	if to := q.str("DestinationRegion"); from != q.region || to != "" && to != q.region {
 		q.fail("InvalidParameterValue", "Snapshots can be copied only within the region %s.", q.region)
 	}
-	if err := q.ready(q.onCopy(id, want, a.Tags)); err != nil {
+	if err := q.ready(); err != nil {
 		return nil, err
 	}
-	s, err := q.volumes.CopySnapshot(q.ctx, q.who, id, "", want, a)
+	s, err := q.volumes.CopySnapshot(q.caller, id.String(), want, a)
 	if err != nil {
 		return nil, err
 	}
@@ -115,8 +115,8 @@ func copySnapshot(q *request) (result, error) {
 
 func deleteSnapshot(q *request) (result, error) {
 	id := q.snapshotID("SnapshotId")
-	if err := q.ready(q.onSnapshot(id)); err != nil {
+	if err := q.ready(); err != nil {
 		return nil, err
 	}
-	return &done{Return: true}, q.volumes.DeleteSnapshot(q.ctx, q.who, id, 0)
+	return &done{Return: true}, q.volumes.DeleteSnapshot(q.caller, id.String(), 0)
 }

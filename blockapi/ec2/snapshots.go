@@ -8,6 +8,7 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/catalog"
 	"github.com/cairn-storage/cairn/blockapi/control"
 	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/volumeops"
 )
 
 // snapshotFilters are the filters of DescribeSnapshots.
@@ -37,11 +38,14 @@ func (q *request) askedSnapshots(shared, binned bool) (iter.Seq2[*control.Snapsh
 	}
 	p := q.page(len(ids) > 0)
 	if len(ids) == 0 {
-		return selected(q.volumes.Snapshots(q.ctx, q.who, shared, q.parseSnapshot(p.token)), wanted), p
+		after := q.parseSnapshot(p.token)
+		return func(yield func(*control.Snapshot, error) bool) {
+			volumeops.Select(q.listing.Snapshots(shared, after), wanted)(yield)
+		}, p
 	}
 	return func(yield func(*control.Snapshot, error) bool) {
 		for _, id := range ids {
-			s, err := q.volumes.Snapshot(q.ctx, q.who, id)
+			s, err := q.listing.Snapshot(id)
 			if err == nil && !wanted(s) {
 				err = apiError("InvalidSnapshot.NotFound", "The snapshot '"+id.String()+"' does not exist.")
 			}
@@ -56,7 +60,7 @@ func describeSnapshots(q *request) (result, error) {
 	owners, users := q.list("Owner"), q.list("RestorableBy")
 	from, page := q.askedSnapshots(!slices.Equal(owners, []string{"self"}), false)
 	filter := snapshotFilters.read(q.params)
-	if err := q.ready(); err != nil {
+	if err := q.describe(); err != nil {
 		return nil, err
 	}
 	for _, list := range [][]string{owners, users} {
@@ -69,7 +73,7 @@ func describeSnapshots(q *request) (result, error) {
 	keep := func(s *control.Snapshot) bool {
 		return (len(owners) == 0 || slices.Contains(owners, iam.AccountID(s.Owner))) && (len(users) == 0 || restorable(s, users))
 	}
-	return fill(page, "snapshotSet", selected(from, keep), q.snapshot, filter, func(s *snapshotItem) string { return s.SnapshotID })
+	return fill(page, "snapshotSet", volumeops.Select(from, keep), q.snapshot, filter, func(s *snapshotItem) string { return s.SnapshotID })
 }
 
 // restorable reports whether one of the users may make volumes of a snapshot: "all", or the
@@ -77,15 +81,4 @@ func describeSnapshots(q *request) (result, error) {
 func restorable(s *control.Snapshot, users []string) bool {
 	named := func(id string) bool { return slices.Contains(users, iam.AccountID(id)) }
 	return s.Public && slices.Contains(users, catalog.Everyone) || named(s.Owner) || slices.ContainsFunc(s.Users, named)
-}
-
-// selected leaves out what keep does not want.
-func selected[T any](from iter.Seq2[T, error], keep func(T) bool) iter.Seq2[T, error] {
-	return func(yield func(T, error) bool) {
-		for x, err := range from {
-			if (err != nil || keep(x)) && !yield(x, err) {
-				return
-			}
-		}
-	}
 }

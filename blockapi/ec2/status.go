@@ -2,7 +2,6 @@ package ec2
 
 import (
 	"github.com/cairn-storage/cairn/blockapi/control"
-	"github.com/cairn-storage/cairn/blockapi/machine"
 )
 
 // statusItem is how a volume is, on the wire.
@@ -61,7 +60,7 @@ func describeVolumeStatus(q *request) (result, error) {
 	from, page := q.askedVolumes()
 	keep := statusFilters.read(q.params)
 	q.flag("IncludeManagedResources")
-	if err := q.ready(); err != nil {
+	if err := q.describe(); err != nil {
 		return nil, err
 	}
 	return fill(page, "volumeStatusSet", from, q.status, keep, func(s *statusItem) string { return s.VolumeID })
@@ -82,10 +81,10 @@ type value struct {
 
 func describeVolumeAttribute(q *request) (result, error) {
 	id, name := q.volumeID("VolumeId"), q.oneOf("Attribute", "autoEnableIO", "productCodes")
-	if err := q.ready(q.onVolume(id)); err != nil {
+	if err := q.ready(); err != nil {
 		return nil, err
 	}
-	v, err := q.volumes.Volume(q.ctx, q.who, id)
+	v, err := q.volumes.VolumeAttribute(q.caller, id.String())
 	if err != nil {
 		return nil, err
 	}
@@ -103,16 +102,16 @@ func modifyVolumeAttribute(q *request) (result, error) {
 	if auto == nil {
 		q.fail("MissingParameter", "The request must contain the parameter AutoEnableIO.Value")
 	}
-	if err := q.ready(q.onVolume(id)); err != nil {
+	if err := q.ready(); err != nil {
 		return nil, err
 	}
-	return &done{Return: true}, q.volumes.Set(q.ctx, q.who, id, &machine.SetVolume{AutoEnableIO: auto})
+	return &done{Return: true}, q.volumes.SetAttribute(q.caller, id.String(), *auto)
 }
 
 func enableVolumeIO(q *request) (result, error) {
 	id := q.volumeID("VolumeId")
-	if err := q.ready(q.onVolume(id)); err != nil {
+	if err := q.ready(); err != nil {
 		return nil, err
 	}
-	return &done{Return: true}, q.volumes.Set(q.ctx, q.who, id, &machine.SetVolume{Impaired: new(bool)})
+	return &done{Return: true}, q.volumes.EnableIO(q.caller, id.String())
 }

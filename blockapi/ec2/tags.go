@@ -2,98 +2,55 @@ package ec2
 
 import (
 	"iter"
-	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/blockapi/catalog"
 	"github.com/cairn-storage/cairn/blockapi/machine"
-	"github.com/cairn-storage/cairn/blockapi/permit"
+	"github.com/cairn-storage/cairn/blockapi/volumeops"
 )
 
-// createTags and deleteTags change the tags of several resources, one after the
-// other, as EC2 does: what was changed before a failure stays. The caller must have the
-// right to all of them first.
 func createTags(q *request) (result, error) {
-	ids, tags := q.list("ResourceId"), q.tagList()
+	ids, tags := q.tagged(), q.tagList()
 	if len(tags) == 0 {
 		q.fail("MissingParameter", "The request must contain the parameter Tag")
 	}
-	return q.retag(ids, tags, nil, permit.RequestTags(tags))
+	if err := q.ready(); err != nil {
+		return nil, err
+	}
+	return &done{Return: true}, q.volumes.Tag(q.caller, ids, tags)
 }
 
 func deleteTags(q *request) (result, error) {
-	var tags []machine.Tag
-	var remove removals
-	ids := q.list("ResourceId")
+	var removals []volumeops.Removal
+	ids := q.tagged()
 	q.each("Tag", func(p *params) {
-		tags = append(tags, machine.Tag{Key: p.str("Key"), Value: p.str("Value")})
-		value, exact := p.values.Lookup(p.prefix + "Value")
-		remove = append(remove, removal{p.str("Key"), value, exact})
+		_, exact := p.values.Lookup(p.prefix + "Value")
+		removals = append(removals, volumeops.Removal{Tag: machine.Tag{Key: p.str("Key"), Value: p.str("Value")}, Exact: exact})
 	})
-	if len(remove) == 0 {
+	if len(removals) == 0 {
 		q.fail("MissingParameter", "The request must contain the parameter Tag")
 	}
-	return q.retag(ids, nil, remove, permit.RequestTags(tags))
-}
-
-// removal is a tag to delete. If the request gives a value, only a tag with that value is deleted.
-type removal struct {
-	key, value string
-	exact      bool
-}
-
-type removals []removal
-
-// keys returns what to delete of a resource that has the given tags.
-func (all removals) keys(has []machine.Tag) (keys []string) {
-	for _, r := range all {
-		if !r.exact || slices.Contains(has, machine.Tag{Key: r.key, Value: r.value}) {
-			keys = append(keys, r.key)
-		}
+	if err := q.ready(); err != nil {
+		return nil, err
 	}
-	return keys
+	return &done{Return: true}, q.volumes.Untag(q.caller, ids, removals)
 }
 
-func (q *request) retag(ids []string, set []machine.Tag, remove removals, asked iam.Keys) (result, error) {
+// tagged takes the ids of the volumes and snapshots whose tags a request changes.
+func (q *request) tagged() []string {
+	ids := q.list("ResourceId")
 	if len(ids) == 0 {
 		q.fail("MissingParameter", "The request must contain the parameter ResourceId")
 	}
-	var needs []need
-	var changes []func() error
 	for _, id := range ids {
 		if strings.HasPrefix(id, "snap-") {
-			snap := q.parseSnapshot(id)
-			needs = append(needs, q.onSnapshot(snap, asked))
-			changes = append(changes, func() error {
-				s, err := q.volumes.Snapshot(q.ctx, q.who, snap)
-				if err != nil {
-					return err
-				}
-				return q.volumes.TagSnapshot(q.ctx, q.who, snap, set, remove.keys(s.Tags))
-			})
+			q.parseSnapshot(id)
 		} else {
-			vol := q.parseVolume(id)
-			needs = append(needs, q.onVolume(vol, asked))
-			changes = append(changes, func() error {
-				v, err := q.volumes.Volume(q.ctx, q.who, vol)
-				if err != nil {
-					return err
-				}
-				return q.volumes.TagVolume(q.ctx, q.who, vol, set, remove.keys(v.Tags))
-			})
+			q.parseVolume(id)
 		}
 	}
-	if err := q.ready(needs...); err != nil {
-		return nil, err
-	}
-	for _, change := range changes {
-		if err := change(); err != nil {
-			return nil, err
-		}
-	}
-	return &done{Return: true}, nil
+	return ids
 }
 
 // tagItem is a tag with what bears it.
@@ -117,7 +74,7 @@ func describeTags(q *request) (result, error) {
 	page := q.page(false)
 	from := q.bearers(page.token)
 	keep := tagFilters.read(q.params)
-	if err := q.ready(); err != nil {
+	if err := q.describe(); err != nil {
 		return nil, err
 	}
 	return fill(page, "tagSet", from, func(t tagItem) tagItem { return t }, keep, func(t *tagItem) string { return t.place })
@@ -153,7 +110,7 @@ func (q *request) bearers(place string) iter.Seq2[tagItem, error] {
 			return true
 		}
 		if !ofSnapshots {
-			for v, err := range q.volumes.Volumes(q.ctx, q.who, machine.VolumeActive, vol) {
+			for v, err := range q.listing.Volumes(machine.VolumeActive, vol) {
 				if err != nil {
 					yield(tagItem{}, err)
 					return
@@ -163,7 +120,7 @@ func (q *request) bearers(place string) iter.Seq2[tagItem, error] {
 				}
 			}
 		}
-		for s, err := range q.volumes.Snapshots(q.ctx, q.who, false, snap) {
+		for s, err := range q.listing.Snapshots(false, snap) {
 			if err != nil {
 				yield(tagItem{}, err)
 				return

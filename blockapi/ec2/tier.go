@@ -17,10 +17,10 @@ func modifySnapshotTier(q *request) (result, error) {
 	if t := q.str("StorageTier"); t != "" && t != "archive" {
 		q.fail("InvalidParameterValue", "Value (%s) for parameter StorageTier is invalid.", t)
 	}
-	if err := q.ready(q.onSnapshot(id)); err != nil {
+	if err := q.ready(); err != nil {
 		return nil, err
 	}
-	s, err := q.volumes.Archive(q.ctx, q.who, id)
+	s, err := q.volumes.Archive(q.caller, id.String())
 	if err != nil {
 		return nil, err
 	}
@@ -40,10 +40,10 @@ func restoreSnapshotTier(q *request) (result, error) {
 	if permanent == (days > 0) {
 		q.fail("InvalidParameterCombination", "Specify either a permanent restore or a number of days")
 	}
-	if err := q.ready(q.onSnapshot(id)); err != nil {
+	if err := q.ready(); err != nil {
 		return nil, err
 	}
-	s, err := q.volumes.Unarchive(q.ctx, q.who, id, days)
+	s, err := q.volumes.Unarchive(q.caller, id.String(), days)
 	if err != nil {
 		return nil, err
 	}
@@ -104,7 +104,7 @@ var tierFilters = filters[*tierItem]{
 func describeSnapshotTierStatus(q *request) (result, error) {
 	from, page := q.askedSnapshots(false, false)
 	keep := tierFilters.read(q.params)
-	if err := q.ready(); err != nil {
+	if err := q.describe(); err != nil {
 		return nil, err
 	}
 	return fill(page, "snapshotTierStatusSet", from, tierItemOf, keep, func(t *tierItem) string { return t.SnapshotID })

@@ -1,7 +1,6 @@
 package ec2
 
 import (
-	"github.com/cairn-storage/cairn/blockapi/catalog"
 	"github.com/cairn-storage/cairn/blockapi/control"
 	"github.com/cairn-storage/cairn/blockapi/machine"
 )
@@ -84,17 +83,19 @@ func (p *params) volumeType() (t machine.Type, given bool) {
 }
 
 func createVolume(q *request) (result, error) {
-	x := &control.CreateVolume{Token: q.str("ClientToken"), Snapshot: q.parseSnapshot(q.str("SnapshotId"))}
+	x := &control.CreateVolume{Token: q.str("ClientToken")}
+	from := q.str("SnapshotId")
+	q.parseSnapshot(from)
 	x.Spec, x.Zone, x.Tags = q.spec(machine.TypeGP2), q.zone(), q.tags("volume")
 	x.Encrypt = q.encrypt()
 	q.num("VolumeInitializationRate") // every volume can be read at full speed from the start
-	if x.Size == 0 && x.Snapshot == (catalog.SnapshotID{}) {
+	if x.Size == 0 && from == "" {
 		q.fail("MissingParameter", "The request must contain the parameter size or snapshotId")
 	}
-	if err := q.ready(q.onNewVolume(x)); err != nil {
+	if err := q.ready(); err != nil {
 		return nil, err
 	}
-	v, err := q.volumes.Create(q.ctx, q.who, x)
+	v, err := q.volumes.Create(q.caller, from, x)
 	if err != nil {
 		return nil, err
 	}
@@ -108,14 +109,15 @@ type copiedVolumes struct {
 }
 
 func copyVolumes(q *request) (result, error) {
-	x := &control.CreateVolume{Token: q.str("ClientToken"), Volume: q.volumeID("SourceVolumeId")}
+	x := &control.CreateVolume{Token: q.str("ClientToken")}
+	from := q.volumeID("SourceVolumeId").String()
 	x.Spec, x.Tags = q.spec(machine.TypeGP3), q.tags("volume")
 	_, typed := q.volumeType()
 	x.Alike = !typed
-	if err := q.ready(q.onNewVolume(x)); err != nil {
+	if err := q.ready(); err != nil {
 		return nil, err
 	}
-	v, err := q.volumes.Create(q.ctx, q.who, x)
+	v, err := q.volumes.Create(q.caller, from, x)
 	if err != nil {
 		return nil, err
 	}
@@ -124,8 +126,8 @@ func copyVolumes(q *request) (result, error) {
 
 func deleteVolume(q *request) (result, error) {
 	id := q.volumeID("VolumeId")
-	if err := q.ready(q.onVolume(id)); err != nil {
+	if err := q.ready(); err != nil {
 		return nil, err
 	}
-	return &done{Return: true}, q.volumes.Delete(q.ctx, q.who, id, 0, false)
+	return &done{Return: true}, q.volumes.Delete(q.caller, id.String(), 0, false)
 }

@@ -59,7 +59,7 @@ func describeAvailabilityZones(q *request) (result, error) {
 	names, ids := q.list("ZoneName"), q.list("ZoneId")
 	q.flag("AllAvailabilityZones")
 	keep := zoneFilters.read(q.params)
-	if err := q.ready(); err != nil {
+	if err := q.describe(); err != nil {
 		return nil, err
 	}
 	x := &describedZones{}
@@ -90,7 +90,7 @@ type describedRegions struct {
 func describeRegions(q *request) (result, error) {
 	names := q.list("RegionName")
 	q.flag("AllRegions")
-	if err := q.ready(); err != nil {
+	if err := q.describe(); err != nil {
 		return nil, err
 	}
 	x := &describedRegions{}

@@ -71,6 +71,9 @@ func named(region, owner, arn string) Resource {
 	return Resource{ARN: arn, Owner: owner, Keys: iam.Keys{"ec2:region": {region}}}
 }
 
+// Missing is a resource that does not exist.
+func Missing(region, arn string) Resource { return named(region, "", arn) }
+
 // Account is what actions are about that have no resource, such as most that describe.
 func Account(region, owner string) Resource { return named(region, owner, "*") }
 

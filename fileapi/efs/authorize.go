@@ -3,87 +3,41 @@ package efs
 import (
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/cairn-storage/cairn/account/api/access"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
-	"github.com/cairn-storage/cairn/fileapi/guard"
-	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/fileops"
 )
 
-// Actions, resources and condition keys are those of
-// https://docs.aws.amazon.com/service-authorization/latest/reference/list_amazonelasticfilesystem.html
-// That something is not there is told only to who might have used it.
+// The operations that only EFS has find their resources here. That something is not there is told
+// only to who might have used it.
 
-// The condition keys of the API, beside those of tags.
-const (
-	keyEncrypted    = "elasticfilesystem:encrypted"
-	keyCreateAction = "elasticfilesystem:createaction"
-)
-
-// The actions that no operation is called after.
-const (
-	replicationRead  = "ReplicationRead"
-	replicationWrite = "ReplicationWrite"
-)
+// action returns that of the request's operation.
+func (q *request) action() string { return fileops.Prefix + q.op.name }
 
 // may authorizes an action on what has no policy of its own. keys are those beside the request's.
 func (q *request) may(action, arn string, keys iam.Keys) error {
 	all := maps.Clone(q.keys)
 	maps.Copy(all, keys)
-	return q.Authorize(iam.Request{Action: Service + ":" + action, Resource: arn, Keys: all})
-}
-
-// mayOn authorizes an action on a filesystem of the caller's account.
-func (q *request) mayOn(f *catalog.Filesystem, action string) error {
-	asked, err := q.question(f, action)
-	if err != nil {
-		return err
-	}
-	return q.Authorize(asked)
-}
-
-// question returns what mayOn asks.
-func (q *request) question(f *catalog.Filesystem, action string) (iam.Request, error) {
-	r, err := guard.ResourceOf(f, q.cfg.Region)
-	if err != nil {
-		return iam.Request{}, err
-	}
-	asked, err := r.Request(q.Who, Service+":"+action, "")
-	keys := r.Keys()
-	maps.Copy(keys, q.keys)
-	asked.Keys, asked.Origin = keys, q.Origin
-	return asked, err
+	return q.caller.Authorize(iam.Request{Action: fileops.Prefix + action, Resource: arn, Keys: all})
 }
 
 // sets notes the tags that the request sets, before it is authorized.
 func (q *request) sets(tags []catalog.Tag) { q.keys.RequestTags(catalog.TagMap(tags)) }
-
-func (q *request) mayCreateFileSystem(encrypted bool, tags []catalog.Tag) error {
-	const action, resource = "CreateFileSystem", "file-system/*"
-	q.sets(tags)
-	if err := q.may(action, q.arn(resource), iam.Keys{keyEncrypted: {strconv.FormatBool(encrypted)}}); err != nil {
-		return err
-	}
-	return q.mayTagNew(action, resource, tags)
-}
 
 // mayTagNew authorizes the tags that something is made with.
 func (q *request) mayTagNew(action, resource string, tags []catalog.Tag) error {
 	if len(tags) == 0 {
 		return nil
 	}
-	return q.may("TagResource", q.arn(resource), iam.Keys{keyCreateAction: {action}})
+	return q.may("TagResource", q.arn(resource), iam.Keys{fileops.KeyCreateAction: {action}})
 }
 
 // list returns the account's filesystems, for an operation that is about all resources of a type.
 func (q *request) list(resource string) ([]*catalog.Filesystem, error) {
-	if err := q.may(q.op.name, q.arn(resource), nil); err != nil {
-		return nil, err
-	}
-	return q.cfg.Files.List(q.Context(), q.who())
+	return q.ops.List(q.caller, q.action(), resource)
 }
 
 // absent returns the error for a resource that is not there.
@@ -94,22 +48,19 @@ func (q *request) absent(action, resource string, notFound error) error {
 	return notFound
 }
 
-// find returns the filesystem that the operation is about, by its id or ARN.
-func (q *request) find(id string) (*catalog.Filesystem, error) { return q.findFor(q.op.name, id) }
-
-// findFor returns a filesystem of the account by its id or ARN, if an action on it is allowed.
-func (q *request) findFor(action, id string) (*catalog.Filesystem, error) {
+// named returns the id in a filesystem's id or ARN. For anything else it returns an id that no
+// filesystem has, because EFS knows no names.
+func (q *request) named(id string) string {
 	id = strings.TrimPrefix(id, q.arn("file-system/"))
-	if strings.HasPrefix(id, "fs-") {
-		f, err := q.cfg.Files.Find(q.Context(), id)
-		if err == nil && f.Owner == q.who() {
-			return f, q.mayOn(f, action)
-		}
-		if err != nil && !store.Is(err, store.KindNotFound) {
-			return nil, err
-		}
+	if !strings.HasPrefix(id, "fs-") {
+		return "fs-" + id + "?"
 	}
-	return nil, q.absent(action, "file-system/"+id, &access.Error{Status: 404, Code: "FileSystemNotFound", Message: "File system '" + id + "' does not exist."})
+	return id
+}
+
+// find returns the filesystem that the operation is about, by its id or ARN.
+func (q *request) find(id string) (*catalog.Filesystem, error) {
+	return q.ops.Find(q.caller, q.named(id), q.keys, q.action())
 }
 
 // search returns the first filesystem of the account that has something; nil if none has. It
@@ -152,5 +103,5 @@ func (q *request) findTarget(id string) (*catalog.Filesystem, string, error) {
 	if err != nil {
 		return nil, "", err
 	}
-	return f, s.Targets[at], q.mayOn(f, q.op.name)
+	return f, s.Targets[at], q.ops.Authorize(q.caller, f, q.action())
 }

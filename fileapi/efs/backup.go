@@ -1,6 +1,9 @@
 package efs
 
-import "github.com/cairn-storage/cairn/account/api/access"
+import (
+	"github.com/cairn-storage/cairn/account/api/access"
+	"github.com/cairn-storage/cairn/fileapi/fileops"
+)
 
 // backup is a backup policy on the wire.
 type backup struct{ BackupPolicy struct{ Status string } }
@@ -33,9 +36,6 @@ func putBackup(q *request) (any, error) {
 	if in != backupIs(on) {
 		return nil, &access.Error{Status: 400, Code: "ValidationException", Message: "The Status of a BackupPolicy can be set to ENABLED or DISABLED."}
 	}
-	f, err := q.usable(q.id)
-	if err != nil {
-		return nil, err
-	}
-	return in, q.cfg.Files.SetBackup(q.Context(), f, on)
+	_, err := q.ops.Update(q.caller, q.named(q.id), fileops.Update{Backup: &on})
+	return in, err
 }

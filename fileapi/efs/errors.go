@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 
 	"github.com/cairn-storage/cairn/account/api/access"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/fileops"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -24,6 +26,7 @@ var errorMap = access.ErrorMap{
 		access.On(store.KindNotFound, kms.ReasonKey, 400, "BadRequest"),
 		access.On(store.KindDenied, kms.ReasonKeyState, 400, "BadRequest"),
 		access.On(store.KindNotFound, "", 404, "FileSystemNotFound"),
+		access.On(store.KindConflict, fileops.ReasonDeleting, 409, "IncorrectFileSystemLifeCycleState"),
 		access.On(store.KindConflict, machine.ReasonMounted, 409, "FileSystemInUse"),
 		access.On(store.KindDenied, machine.ReasonReadOnly, 409, "FileSystemInUse"), // it is a replica
 		access.On(store.KindConflict, catalog.ReasonSoon, 429, "TooManyRequests"),
@@ -40,7 +43,10 @@ var errorMap = access.ErrorMap{
 	},
 	Internal:  access.Error{Status: http.StatusInternalServerError, Code: "InternalServerError", Message: "An internal error has occurred. Try again."},
 	Signature: access.RESTSignatureErrors("ExpiredTokenException"),
-	Message: func(_ string, err error) string {
+	Message: func(code string, err error) string {
+		if e, ok := errors.AsType[*store.Error](err); ok && code == "FileSystemNotFound" {
+			return "File system '" + strings.Trim(e.Resource, `"`) + "' does not exist."
+		}
 		if reason := store.ReasonOf(err); reason == iam.ReasonUnauthorized || reason == iam.ReasonMalformedPolicy {
 			err = cmp.Or(errors.Unwrap(err), err) // a sentence for the caller
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/cairn-storage/cairn/account/api/access"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
-	"github.com/cairn-storage/cairn/fileapi/guard"
+	"github.com/cairn-storage/cairn/fileapi/fileops"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -129,22 +129,14 @@ func createFileSystem(q *request) (any, error) {
 	default:
 		err = checkTags(in.Tags)
 	}
-	if err == nil {
-		err = q.mayCreateFileSystem(in.Encrypted, in.Tags)
-	}
 	if err != nil {
 		return nil, err
 	}
-	s := &catalog.Settings{Tags: in.Tags, Throughput: limit, MaxIO: in.PerformanceMode == maxIO}
+	s := catalog.Settings{Tags: in.Tags, Throughput: limit, MaxIO: in.PerformanceMode == maxIO}
 	if in.Backup {
 		s.Backup = &catalog.BackupPolicy{Enabled: true}
 	}
-	if in.Encrypted {
-		if s.Encryption, err = catalog.NewEncryption(q.Context(), q.cfg.Keys, q.Who.CanonicalID, in.CreationToken, in.KmsKeyId); err != nil {
-			return nil, err
-		}
-	}
-	f, fresh, err := q.cfg.Files.Create(q.Context(), in.CreationToken, q.who(), s)
+	f, fresh, err := q.ops.Create(q.caller, fileops.NewFilesystem{Name: in.CreationToken, Owner: q.who(), Settings: s, Encrypted: in.Encrypted, Key: in.KmsKeyId})
 	if store.Is(err, store.KindExists) {
 		return nil, q.taken(in.CreationToken, err)
 	}
@@ -178,14 +170,10 @@ func exists(f *catalog.Filesystem) error {
 // usable is find for a filesystem that is to be changed or looked into.
 func (q *request) usable(id string) (*catalog.Filesystem, error) {
 	f, err := q.find(id)
-	if err == nil && f.Deleting {
-		err = beingDeleted(f)
+	if err != nil {
+		return nil, err
 	}
-	return f, err
-}
-
-func beingDeleted(f *catalog.Filesystem) error {
-	return &access.Error{Status: 409, Code: "IncorrectFileSystemLifeCycleState", Message: "File system '" + f.ID() + "' is being deleted."}
+	return f, fileops.Usable(f)
 }
 
 func describeFileSystems(q *request) (any, error) {
@@ -231,10 +219,11 @@ func updateFileSystem(q *request) (any, error) {
 	if err := q.body(&in); err != nil {
 		return nil, err
 	}
-	f, err := q.usable(q.id)
-	if err == nil && in != (throughput{}) {
-		err = q.cfg.Files.SetThroughput(q.Context(), f, in.ThroughputMode, in.ProvisionedThroughputInMibps, true)
+	var u fileops.Update
+	if in != (throughput{}) {
+		u.Throughput = &fileops.Throughput{Mode: in.ThroughputMode, MiBps: in.ProvisionedThroughputInMibps, Paced: true}
 	}
+	f, err := q.ops.Update(q.caller, q.named(q.id), u)
 	if err != nil {
 		return nil, err
 	}
@@ -242,26 +231,14 @@ func updateFileSystem(q *request) (any, error) {
 }
 
 func deleteFileSystem(q *request) (any, error) {
-	f, err := q.find(q.id)
-	if err != nil || f.Deleting {
-		return nil, err
-	}
-	resource, err := guard.ResourceOf(f, q.cfg.Region)
-	if err != nil {
-		return nil, err
-	}
-	if err := resource.AuthorizeContents(q.Context(), q.cfg.Files, q.Who, q.Origin); err != nil {
-		return nil, err
-	}
-	s, err := f.Settings()
-	if err == nil && len(s.Targets) > 0 {
-		err = &access.Error{Status: 409, Code: "FileSystemInUse", Message: "File system '" + f.ID() + "' has mount targets. Delete them first."}
-	}
-	if err == nil && s.Replication != nil {
-		err = &access.Error{Status: 409, Code: "FileSystemInUse", Message: "File system '" + f.ID() + "' has a replication configuration. Delete it first."}
-	}
-	if err != nil {
-		return nil, err
-	}
-	return nil, q.cfg.Files.Delete(q.Context(), f, false)
+	return nil, q.ops.Delete(q.caller, q.named(q.id), false, func(f *catalog.Filesystem, s *catalog.Settings) error {
+		switch {
+		case f.Deleting:
+		case len(s.Targets) > 0:
+			return conflict("FileSystemInUse", "File system '"+f.ID()+"' has mount targets. Delete them first.")
+		case s.Replication != nil:
+			return conflict("FileSystemInUse", "File system '"+f.ID()+"' has a replication configuration. Delete it first.")
+		}
+		return nil
+	})
 }

@@ -13,9 +13,11 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/cairn-storage/cairn/account/api/access"
+	"github.com/cairn-storage/cairn/account/caller"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/fileops"
 )
 
 // Service is the API's name in the credential's scope.
@@ -38,6 +40,7 @@ type Config struct {
 // Handler serves the API. Make one with [New].
 type Handler struct {
 	cfg     Config
+	ops     *fileops.Service
 	gate    *access.Gate
 	actions []string // that policies can name
 }
@@ -47,7 +50,7 @@ func New(cfg Config) (*Handler, error) {
 	gate, err := access.New(access.Config{
 		Service: Service, Unsigned: true, IAM: cfg.IAM, Region: cfg.Region, Logger: cfg.Logger, Registerer: cfg.Registerer,
 	})
-	return &Handler{cfg, gate, actions()}, err
+	return &Handler{cfg, fileops.New(cfg.Files, cfg.Keys, cfg.Region), gate, actions()}, err
 }
 
 // Close takes the metrics back.
@@ -62,9 +65,10 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 type request struct {
 	*Handler
 	*access.Request
-	op   *operation
-	id   string   // of the path
-	keys iam.Keys // the condition keys of what the request says
+	caller *caller.Caller
+	op     *operation
+	id     string   // of the path
+	keys   iam.Keys // the condition keys of what the request says
 }
 
 // who returns the canonical id of the account in which the request is made.
@@ -78,7 +82,7 @@ func (h *Handler) answer(r *access.Request, err error) *access.Reply {
 		return refusal("", err)
 	}
 	path, known := strings.CutPrefix(r.Path, prefix)
-	q := &request{Handler: h, Request: r, keys: iam.Keys{}}
+	q := &request{Handler: h, Request: r, caller: r.Caller(), keys: iam.Keys{}}
 	path = strings.NewReplacer(q.arn("file-system/"), "", q.arn("access-point/"), "").Replace(path) // ids do as well
 	// Some clients end the path of DescribeTags with a slash, and some do not.
 	path = strings.TrimSuffix(path, "/")

@@ -3,6 +3,7 @@ package efs
 import (
 	"fmt"
 
+	"github.com/cairn-storage/cairn/fileapi/fileops"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 )
 
@@ -95,9 +96,6 @@ func putLifecycle(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	f, err := q.usable(q.id)
-	if err != nil {
-		return nil, err
-	}
-	return policiesOf(&r), q.cfg.Files.SetLifecycle(q.Context(), f, r)
+	_, err = q.ops.Update(q.caller, q.named(q.id), fileops.Update{Lifecycle: &r})
+	return policiesOf(&r), err
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/iam/policy"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/fileops"
 	"github.com/cairn-storage/cairn/fileapi/guard"
 	"github.com/cairn-storage/cairn/fileapi/nfs/export"
 )
@@ -84,7 +85,7 @@ func putPolicy(q *request) (any, error) {
 
 // actions returns all that there are, in lower case.
 func actions() []string {
-	all := []string{guard.ActionMount, guard.ActionWrite, guard.ActionRoot, Service + ":" + replicationRead, Service + ":" + replicationWrite}
+	all := []string{guard.ActionMount, guard.ActionWrite, guard.ActionRoot, fileops.ActionReplicationRead, fileops.ActionReplicationWrite}
 	for _, op := range operations {
 		all = append(all, Service+":"+op.name)
 	}
@@ -121,7 +122,7 @@ func checkResources(patterns []string, arn string) error {
 func checkKeys(keys []string) error {
 	for _, key := range keys {
 		service, _, _ := strings.Cut(key, ":")
-		own := key == guard.KeyAccessPoint || key == guard.KeyMountTarget || key == keyEncrypted || key == keyCreateAction
+		own := key == guard.KeyAccessPoint || key == guard.KeyMountTarget || key == fileops.KeyEncrypted || key == fileops.KeyCreateAction
 		if service == "aws" && !iam.GlobalKey(key) || service == Service && !own {
 			return invalidPolicy("There is no condition key %.80q.", key)
 		}
@@ -132,15 +133,15 @@ func checkKeys(keys []string) error {
 // checkLockout refuses a policy under which the caller could not put another. None locks the
 // account's root out.
 func (q *request) checkLockout(f *catalog.Filesystem, p *policy.Policy) error {
-	asked, err := q.question(f, q.op.name)
-	if asked.Policy = p; err != nil || q.Who.Principal == nil || q.Who.Decide(&asked).Allowed() {
+	asked, err := q.ops.Request(q.caller, f, q.action(), "", nil)
+	if asked.Policy = p; err != nil || q.Who.Principal == nil || q.caller.May(asked) {
 		return err
 	}
 	return invalidPolicy("The policy would prevent you from changing it. Set BypassPolicyLockoutSafetyCheck if that is intended.")
 }
 
 func (q *request) setPolicy(f *catalog.Filesystem, p *iam.ResourcePolicy) error {
-	return q.cfg.Files.Change(q.Context(), f, func(s *catalog.Settings) error {
+	return q.ops.ChangeAccess(q.caller, f, func(s *catalog.Settings) error {
 		s.Policy, s.FormerPolicy = p, ""
 		if !s.NFS {
 			return nil

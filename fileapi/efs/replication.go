@@ -1,13 +1,13 @@
 package efs
 
 import (
+	"cmp"
 	"net/http"
 
 	"github.com/cairn-storage/cairn/account/api/access"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
-	"github.com/cairn-storage/cairn/fileapi/guard"
-	"github.com/cairn-storage/cairn/store"
+	"github.com/cairn-storage/cairn/fileapi/fileops"
 )
 
 // replication is one on the wire.
@@ -105,34 +105,19 @@ func (q *request) replicated() ([]*catalog.Filesystem, error) {
 // wanted is a destination that is asked for.
 type wanted struct{ Region, AvailabilityZoneName, KmsKeyId, FileSystemId, RoleArn string }
 
-// createReplication asks of its caller what EFS asks of the role that copies: a replica has neither
-// the tags nor the policy of its original, so who makes one gets at the data.
 func createReplication(q *request) (any, error) {
 	var in struct{ Destinations []wanted }
 	if err := q.body(&in); err != nil {
 		return nil, err
 	}
-	f, err := q.usable(q.id)
-	if err == nil {
-		err = q.mayOn(f, replicationRead)
-	}
-	if err != nil {
-		return nil, err
-	}
 	if len(in.Destinations) != 1 {
 		return nil, invalid("A file system can have only one destination.")
 	}
-	name, err := q.replicaFor(f, &in.Destinations[0])
+	name, err := q.replicaName(&in.Destinations[0])
 	if err != nil {
 		return nil, err
 	}
-	to, err := q.cfg.Files.Replicate(q.Context(), q.cfg.Keys, f, name)
-	if err == nil { // when it is released, it is protected again
-		err = q.cfg.Files.Change(q.Context(), to, func(s *catalog.Settings) error {
-			s.Unprotected = false
-			return nil
-		})
-	}
+	f, err := q.ops.Replicate(q.caller, q.named(q.id), name)
 	if err != nil {
 		return nil, err
 	}
@@ -143,8 +128,8 @@ func invalid(message string) error {
 	return &access.Error{Status: http.StatusBadRequest, Code: "ValidationException", Message: message}
 }
 
-// replicaFor returns the name of the replica that is wanted, which need not be there.
-func (q *request) replicaFor(f *catalog.Filesystem, d *wanted) (string, error) {
+// replicaName returns the name of the existing filesystem that is wanted as the replica, or "".
+func (q *request) replicaName(d *wanted) (string, error) {
 	switch {
 	case d.Region != "" && d.Region != q.cfg.Region:
 		return "", invalid("Cairn replicates within the cluster: Region can only be " + q.cfg.Region + ".")
@@ -153,11 +138,11 @@ func (q *request) replicaFor(f *catalog.Filesystem, d *wanted) (string, error) {
 	case d.KmsKeyId != "" || d.RoleArn != "":
 		return "", invalid("Omit KmsKeyId and RoleArn: the replica uses the encryption of its source, and no role is needed.")
 	case d.FileSystemId == "":
-		return f.Name + "-replica", q.mayMakeReplica(f, f.Name+"-replica")
+		return "", nil
 	}
-	to, err := q.findFor(replicationWrite, d.FileSystemId)
-	if err == nil && to.Deleting {
-		err = beingDeleted(to)
+	to, err := q.ops.Find(q.caller, q.named(d.FileSystemId), nil, fileops.ActionReplicationWrite)
+	if err == nil {
+		err = fileops.Usable(to)
 	}
 	if err != nil {
 		return "", err
@@ -169,35 +154,6 @@ func (q *request) replicaFor(f *catalog.Filesystem, d *wanted) (string, error) {
 	return to.Name, err
 }
 
-// mayMakeReplica authorizes making the replica of f under a name, or taking what has the name.
-func (q *request) mayMakeReplica(f *catalog.Filesystem, name string) error {
-	to, err := q.cfg.Files.Find(q.Context(), name)
-	if err == nil && to.Owner == q.who() {
-		return q.mayOverwrite(to)
-	}
-	if err != nil && !store.Is(err, store.KindNotFound) {
-		return err
-	}
-	s, err := f.Settings()
-	if err != nil {
-		return err
-	}
-	return q.mayCreateFileSystem(s.Encryption != nil, nil)
-}
-
-func (q *request) mayOverwrite(f *catalog.Filesystem) error {
-	actions, err := guard.ReplicaActions(q.Context(), q.cfg.Files, f)
-	if err != nil {
-		return err
-	}
-	for _, action := range actions {
-		if err := q.mayOn(f, action); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 func conflict(code, message string) error {
 	return &access.Error{Status: http.StatusConflict, Code: code, Message: message}
 }
@@ -206,18 +162,13 @@ func deleteReplication(q *request) (any, error) {
 	if mode := q.Query.Get("deletionMode"); mode != "" && mode != "ALL_CONFIGURATIONS" {
 		return nil, bad("deletionMode can only be ALL_CONFIGURATIONS: both file systems are in this cluster.")
 	}
-	f, err := q.usable(q.id)
-	if err != nil {
-		return nil, err
-	}
-	s, err := f.Settings()
-	if err != nil {
-		return nil, err
-	}
-	if s.Replication == nil {
-		return nil, noReplication(f)
-	}
-	return nil, q.cfg.Files.EndReplication(q.Context(), f)
+	return nil, q.ops.EndReplication(q.caller, q.named(q.id), func(f *catalog.Filesystem) error {
+		s, err := f.Settings()
+		if err == nil && s.Replication == nil {
+			err = noReplication(f)
+		}
+		return cmp.Or(fileops.Usable(f), err)
+	})
 }
 
 // protection says whether a filesystem may become a replica.

@@ -129,7 +129,7 @@ func describeMountTargets(q *request) (any, error) {
 	case point != "":
 		f, _, err = q.findAccessPoint(point)
 		if err == nil {
-			err = q.mayOn(f, q.op.name)
+			err = q.ops.Authorize(q.caller, f, q.action())
 		}
 	case filesystem != "":
 		f, err = q.find(filesystem)

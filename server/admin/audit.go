@@ -8,10 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cairn-storage/cairn/account/api/cloudtrail"
 	"github.com/cairn-storage/cairn/account/audit"
 	"github.com/cairn-storage/cairn/account/audit/history"
+	"github.com/cairn-storage/cairn/account/caller"
 	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/server/manage"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -20,9 +21,12 @@ type recording struct {
 	http.ResponseWriter
 	call     audit.Call
 	admitted bool
-	arriving bool   // the request was authenticated before its body had ended
-	check    *check // nil until the request is authenticated
-	body     any    // as readBody has decoded it
+	denied   bool           // the response is a denial
+	arriving bool           // the request was authenticated before its body had ended
+	late     *confirmedBody // nil: the body had arrived by then
+	caller   *caller.Caller // nil until the request is authenticated
+	names    *manage.Names  // if set, it decides which names the response has
+	body     any            // as readBody has decoded it
 }
 
 // Unwrap is for http.ResponseController.
@@ -38,24 +42,27 @@ var administrator = &audit.Caller{Type: "Administrator", UserName: "admin"}
 // audited guards the routes, and records each call that is refused or may change something: under
 // the name of each AWS action that it performs, or else under its method and route. Answers are not
 // recorded: some are secrets. A client has not got the end of its answer before the record is durable.
-func (s *Server) audited(routes *http.ServeMux) http.Handler {
+func (s *Server) audited(routes router) http.Handler {
 	guarded := s.auth.guard(routes)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		rec := &recording{ResponseWriter: w}
 		r = r.WithContext(context.WithValue(r.Context(), recordingKey{}, rec))
 		guarded.ServeHTTP(rec, r)
 		a, c := s.current.Load().audit, &rec.call // the audit may have started during the call
-		if a == nil || rec.admitted && !recorded(r) {
+		if rec.caller != nil && !rec.caller.Proceeded() && rec.denied {
+			rec.admitted = false
+		}
+		if a == nil || rec.admitted && !recorded(r) || caller.IsDryRun(r.Context()) {
 			return
 		}
 		_, route := routes.Handler(r)
-		p := permissionOf(route)
-		actions := []string{p.action}
-		if rec.check != nil {
-			actions = append([]string{rec.check.action}, rec.check.further...)
+		actions := []string{""}
+		if rec.caller != nil && len(rec.caller.Performed()) > 0 {
+			actions = rec.caller.Performed()
 		}
+		opener := routes.gates[route].opener
 		route = strings.Replace(route, "{action}", cmp.Or(r.PathValue("action"), "{action}"), 1)
-		c.ReadOnly = r.Method == http.MethodGet || r.Method == http.MethodHead || p.opener == iam.ActionRead && route != "/"
+		c.ReadOnly = r.Method == http.MethodGet || r.Method == http.MethodHead || opener == iam.ActionRead && route != "/"
 		if c.Over(r); rec.admitted {
 			c.Input = map[string]any{"path": r.URL.Path, "query": r.URL.Query(), "body": rec.body}
 		}
@@ -98,44 +105,23 @@ func (s *Server) keepInRootAccount(ctx context.Context, c *audit.Call) {
 // maxRecords bounds a page of the history.
 const maxRecords = 1000
 
-// auditHandler searches the audit history.
-type auditHandler struct {
-	users *iam.Service
-	trail *cloudtrail.Service // nil until it has started
-}
-
-func (h auditHandler) searchAudit(r *http.Request) (any, error) {
-	a, q := h.trail, r.URL.Query()
-	if a == nil {
-		return nil, &store.Error{Op: "search audit history", Kind: store.KindUnavailable, Hint: "the node is still starting; see `cairn status`"}
-	}
-	// An account that was removed has its history still, under its number.
-	account := cmp.Or(q.Get("account"), iam.RootAccount)
-	if found, err := h.users.Find(r.Context(), account); err == nil {
-		account = iam.AccountID(found.CanonicalID)
-	} else if len(account) != 12 || strings.Trim(account, "0123456789") != "" || !store.Is(err, store.KindNotFound) {
-		return nil, err
-	}
+// searchAudit decodes a search of the audit history.
+func searchAudit(h *manage.Audit, r request) (any, error) {
 	f := history.Filter{
-		Name: q.Get("name"), Source: q.Get("source"), User: q.Get("user"), AccessKey: q.Get("access_key"),
-		Resource: q.Get("resource"), Failed: q.Get("errors") == "true",
+		Name: r.query("name"), Source: r.query("source"), User: r.query("user"), AccessKey: r.query("access_key"),
+		Resource: r.query("resource"), Failed: r.flag("errors"),
 	}
-	if c := recordingOf(r).check; c.who != nil {
-		if err := a.Confine(r.Context(), &f, c.AdminAccess, c.origin); err != nil {
-			return nil, err
-		}
-	}
-	if q.Get("changes") == "true" {
+	if r.flag("changes") {
 		f.ReadOnly = new(false)
 	}
-	limit, err := strconv.Atoi(cmp.Or(q.Get("limit"), "50"))
+	limit, err := strconv.Atoi(cmp.Or(r.query("limit"), "50"))
 	for name, t := range map[string]*time.Time{"since": &f.Since, "until": &f.Until} {
-		if err == nil && q.Get(name) != "" {
-			*t, err = time.Parse(time.RFC3339, q.Get(name))
+		if err == nil && r.query(name) != "" {
+			*t, err = time.Parse(time.RFC3339, r.query(name))
 		}
 	}
 	if err != nil || limit < 1 {
 		return nil, store.Errorf(store.KindInvalid, "search audit history", "limit must be a positive number, and since and until must be RFC 3339 times")
 	}
-	return a.Search(r.Context(), account, f, q.Get("next"), min(limit, maxRecords))
+	return h.Search(r.by, r.query("account"), f, r.query("next"), min(limit, maxRecords))
 }

@@ -37,9 +37,9 @@ func newAuthenticator(cfg *Config, token string, open bool) *authenticator {
 // scraper is whoever has the metrics token.
 var scraper = &audit.Caller{Type: "Metrics", UserName: "metrics"}
 
-// authenticate checks a request's credentials, and names the caller in call. [authorizingMux] then
-// applies the policies of a caller who signed.
-func (a *authenticator) authenticate(r *http.Request, pattern string, call *audit.Call) error {
+// authenticate checks a request's credentials, and names the caller in call. The route's gate and its
+// operation then apply the policies of a caller who signed.
+func (a *authenticator) authenticate(r *http.Request, g gate, call *audit.Call) error {
 	header := r.Header.Get("Authorization")
 	token, bearer := strings.CutPrefix(header, "Bearer ")
 	if !forwarded.Private(r) {
@@ -51,7 +51,7 @@ func (a *authenticator) authenticate(r *http.Request, pattern string, call *audi
 		return nil
 	case bearer && a.isMetricsToken(token):
 		call.Caller = scraper
-		if permissionOf(pattern).opener != iam.ActionReadMetrics {
+		if g.opener != iam.ActionReadMetrics {
 			return denied(errors.New("the metrics token opens only /metrics"), "use `cairn login`")
 		}
 		return nil
@@ -61,7 +61,7 @@ func (a *authenticator) authenticate(r *http.Request, pattern string, call *audi
 		if err != nil {
 			return err
 		}
-		if permissionOf(pattern).needsCurrentDecision() {
+		if g.needsCurrentDecision() && !caller.IsDryRun(r.Context()) {
 			if err := catchUp(r.Context(), a.users); err != nil {
 				return err
 			}

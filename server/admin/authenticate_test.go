@@ -22,7 +22,7 @@ func TestOtherHostsNeedTLS(t *testing.T) {
 		if secure {
 			r.TLS = &tls.ConnectionState{}
 		}
-		return s.auth.authenticate(r, "GET /v1/status", &audit.Call{}) == nil
+		return s.auth.authenticate(r, status, &audit.Call{}) == nil
 	}
 	s := &Server{auth: newAuthenticator(&Config{}, "secret", false)}
 	require.True(t, admits(s, "127.0.0.1", false))

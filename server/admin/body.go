@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cairn-storage/cairn/account/audit"
 	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -128,29 +129,28 @@ func (b *confirmedBody) refusal() error {
 	return *b.refused.Load()
 }
 
-// confirmAfterBody has the caller checked again at the end of a body that was still arriving when the
+// confirmAfterBody has the caller admitted again at the end of a body that was still arriving when the
 // request was authenticated. The client chooses how long that takes.
-func (c *check) confirmAfterBody(p permission) {
-	again := *c
+func (m router) confirmAfterBody(r *http.Request, g gate) {
+	rec := recordingOf(r)
+	who := *rec.call.Who
+	again := r.WithContext(r.Context())
 	began := clustertime.Now() // a session may expire during an upload
-	p.needs = nil              // they may read the body
-	c.late = &confirmedBody{ReadCloser: c.r.Body, left: c.r.ContentLength, confirm: func() error {
-		if p.needsCurrentDecision() {
-			if err := catchUp(again.ctx, again.users); err != nil {
+	rec.late = &confirmedBody{ReadCloser: r.Body, left: r.ContentLength, confirm: func() error {
+		if g.needsCurrentDecision() {
+			if err := catchUp(again.Context(), m.users); err != nil {
 				return err
 			}
 		}
-		who, err := again.users.Resolve(again.ctx, again.who.Reference(), began)
+		current, err := m.users.Resolve(again.Context(), who.Reference(), began)
 		if store.Is(err, store.KindNotFound) {
 			return denied(errors.New("the credentials of this request are no longer valid"), "run `cairn login` again")
 		}
 		if err != nil {
 			return err
 		}
-		current := *again.who
-		current.Principal = who.Principal
-		again.who = &current
-		return again.authorize(p)
+		who.Principal = current.Principal
+		return g.admit(m.callerOf(again, &who, &audit.Call{}))
 	}}
-	c.r.Body = c.late
+	r.Body = rec.late
 }

@@ -39,7 +39,7 @@ func TestABodyHasTheDeadlineOfItsRoute(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			server, client := net.Pipe()
 			r := httptest.NewRequest(http.MethodPost, "/", server)
-			end := limitBodyTime(pipeWriter{httptest.NewRecorder(), server}, r, permissionOf(c.route).body)
+			end := limitBodyTime(pipeWriter{httptest.NewRecorder(), server}, r, gates(t)[c.route].body)
 			time.Sleep(time.Hour) // the handler's own time
 			go func() {
 				defer client.Close()

@@ -7,10 +7,8 @@ import (
 	"net/http"
 	"strconv"
 
-	"github.com/cairn-storage/cairn/account/iam"
-	"github.com/cairn-storage/cairn/blockapi/catalog"
-	"github.com/cairn-storage/cairn/blockapi/control"
 	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/volumeops"
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -25,23 +23,17 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // snapshotBlocks lists the blocks of a snapshot that have data or, with since, that differ
 // from another one; of one that is put together, those that were put.
-func (h snapshotHandler) snapshotBlocks(r *http.Request, id catalog.SnapshotID) (any, error) {
-	q := r.URL.Query()
-	from, err := number(q.Get("from"))
-	if err != nil {
-		return nil, err
-	}
-	var base catalog.SnapshotID
-	if since := q.Get("since"); since != "" {
-		if base, err = catalog.ParseSnapshotID(since); err != nil {
-			return nil, err
-		}
-	}
+func snapshotBlocks(volumes *volumeops.Service, r request) (any, error) {
+	from, err := number(r.query("from"))
 	var p *machine.Blocks
-	if q.Has("put") {
-		p, err = h.volumes.PutBlocks(r.Context(), control.Operator, id, from, machine.MaxBlocks)
-	} else {
-		p, err = h.volumes.ChangedBlocks(r.Context(), control.Operator, base, id, from, machine.MaxBlocks)
+	switch id := r.PathValue("id"); {
+	case err != nil:
+	case r.URL.Query().Has("put"):
+		p, err = volumes.PutBlocks(r.by, id, from, machine.MaxBlocks)
+	case r.query("since") != "":
+		p, err = volumes.ChangedBlocks(r.by, r.query("since"), id, from, machine.MaxBlocks)
+	default:
+		p, err = volumes.Blocks(r.by, id, from, machine.MaxBlocks)
 	}
 	if err != nil {
 		return nil, err
@@ -65,74 +57,45 @@ func number(s string) (uint32, error) {
 }
 
 // readChunk answers with a chunk of a snapshot.
-func (h snapshotHandler) readChunk(w http.ResponseWriter, r *http.Request) {
-	id, err := h.volumes.findSnapshot(r)
-	chunk, nerr := number(r.PathValue("chunk"))
-	if err == nil {
-		err = nerr
+func readChunk(volumes *volumeops.Service) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		p := volumes.ChunkBuffer()
+		defer volumes.FreeBlock(p)
+		chunk, err := number(r.PathValue("chunk"))
+		if err == nil {
+			err = volumes.ReadBlock(recordingOf(r).caller, r.PathValue("id"), chunk*client.BlocksPerChunk, p)
+		}
+		if err != nil {
+			writeError(w, err)
+			return
+		}
+		w.Header().Set("Content-Type", "application/octet-stream")
+		w.Header().Set("Content-Length", strconv.Itoa(len(p)))
+		w.Header().Set(ChecksumHeader, Checksum(p))
+		_, _ = w.Write(p) // the client is gone if this fails
 	}
-	if err != nil {
-		writeError(w, err)
-		return
-	}
-	p := h.volumes.ChunkBuffer()
-	defer h.volumes.FreeBlock(p)
-	if err := h.volumes.ReadBlock(r.Context(), control.Operator, id, chunk*client.BlocksPerChunk, p); err != nil {
-		writeError(w, err)
-		return
-	}
-	w.Header().Set("Content-Type", "application/octet-stream")
-	w.Header().Set("Content-Length", strconv.Itoa(len(p)))
-	w.Header().Set(ChecksumHeader, Checksum(p))
-	_, _ = w.Write(p) // the client is gone if this fails
 }
 
 // putChunk stores a chunk of a snapshot that is put together.
-func (h snapshotHandler) putChunk(r *http.Request, id catalog.SnapshotID) (any, error) {
+func putChunk(volumes *volumeops.Service, r request) error {
 	chunk, err := number(r.PathValue("chunk"))
 	if err != nil {
-		return nil, err
+		return err
 	}
-	p := h.volumes.ChunkBuffer()
-	defer h.volumes.FreeBlock(p)
-	if _, err := io.ReadFull(r.Body, p); err != nil {
-		return nil, bodyError(err)
-	}
-	more, err := peekBody(r, 1) // to its end; see [confirmedBody]
-	if err != nil {
-		return nil, err
-	}
-	if len(more) > 0 {
-		return nil, store.Errorf(store.KindInvalid, "read chunk", "a chunk has %d bytes, and this one has more", len(p))
-	}
-	if Checksum(p) != r.Header.Get(ChecksumHeader) {
-		return nil, store.Errorf(store.KindInvalid, "read chunk", "the data does not match its checksum; send the chunk again")
-	}
-	return OK{true}, h.volumes.PutChunk(r.Context(), control.Operator, id, chunk, p)
-}
-
-// startSnapshot makes a snapshot of the root account's that chunks are put into.
-func (h snapshotHandler) startSnapshot(r *http.Request, body client.SnapshotUploadRequest) (any, error) {
-	root, err := h.users.Find(r.Context(), iam.RootAccount)
-	if err != nil {
-		return nil, err
-	}
-	x, err := h.volumes.StartSnapshot(r.Context(), root.CanonicalID, catalog.SnapshotID{}, control.Encrypt{On: body.Encrypted, Key: body.Key}, &machine.StartSnapshot{
-		Token: body.Token, Size: body.SizeGiB,
-		SnapshotAttributes: machine.SnapshotAttributes{Description: body.Description, Tags: tagList(body.Tags)},
+	return volumes.PutChunk(r.by, r.PathValue("id"), chunk, func(p []byte) error {
+		if _, err := io.ReadFull(r.Body, p); err != nil {
+			return bodyError(err)
+		}
+		more, err := peekBody(r.Request, 1) // to its end; see [confirmedBody]
+		if err != nil {
+			return err
+		}
+		if len(more) > 0 {
+			return store.Errorf(store.KindInvalid, "read chunk", "a chunk has %d bytes, and this one has more", len(p))
+		}
+		if Checksum(p) != r.Header.Get(ChecksumHeader) {
+			return store.Errorf(store.KindInvalid, "read chunk", "the data does not match its checksum; send the chunk again")
+		}
+		return nil
 	})
-	if err != nil {
-		return nil, err
-	}
-	return snapshotOf(x, nil, map[string]string{root.CanonicalID: root.Name}), nil
-}
-
-// completeSnapshot closes a snapshot that was put together, if it has so many blocks.
-func (h snapshotHandler) completeSnapshot(r *http.Request, id catalog.SnapshotID) (any, error) {
-	blocks, err := number(r.URL.Query().Get("blocks"))
-	if err != nil {
-		return nil, err
-	}
-	_, err = h.volumes.CompleteSnapshot(r.Context(), control.Operator, id, int(blocks), nil)
-	return OK{true}, err
 }

@@ -2,6 +2,7 @@ package admin_test
 
 import (
 	"net/http"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -18,25 +19,31 @@ func TestClosedRoutes(t *testing.T) {
 	own := w.furnish(t, "root")
 	other := w.furnish(t, "acme")
 
-	t.Run("a denial of all access keys closes every change", func(t *testing.T) {
+	t.Run("a denial of all access keys closes the cluster and other accounts", func(t *testing.T) {
 		u := w.root.newUser(t, allow("*", "cairn:*"), deny("*", "iam:*"))
-		for _, pattern := range routesLike(t, `^(POST|PUT|PATCH|DELETE) |/chunks/`) {
+		for _, pattern := range routesLike(t, `^(POST|PUT|PATCH|DELETE) `) {
 			if strings.Contains(pattern, "/plan") || strings.HasSuffix(pattern, "/explain") || strings.HasSuffix(pattern, "/preview") {
 				continue // they only read
 			}
-			for _, h := range []holdings{own, other} {
-				h.call(t, u, pattern).lacks(t, "iam:CreateAccessKey")
+			if regexp.MustCompile(` /v1/(volume|snapshots|files|keys|buckets|bucket-keys/\{|bucket-signers/.*/)`).MatchString(pattern) {
+				continue // see below
+			}
+			own.call(t, u, pattern).lacks(t, "iam:CreateAccessKey")
+		}
+		for _, pattern := range routesLike(t, `^(POST|PUT|PATCH|DELETE) .*\{(volume|fs|bucket|key|id)\}`) {
+			if !strings.HasSuffix(pattern, "/preview") {
+				assert.Contains(t, []int{http.StatusForbidden, http.StatusNotFound}, other.call(t, u, pattern).status, pattern)
 			}
 		}
 		require.Contains(t, u.admin(t, "GET /v1/volumes").ok(t).body, other.volume)
-		denied, _ := u.explain(t, "cairn:Administer", "*")
-		require.True(t, denied)
+		u.admin(t, "DELETE /v1/volumes/"+newVolume(t, w, "test", nil).id).ok(t)
 	})
 
-	t.Run("a session without MFA keeps only the narrow actions", func(t *testing.T) {
+	t.Run("so does a session without MFA", func(t *testing.T) {
 		keys := w.root.newUser(t, allow("cairn:*")).query(t, "sts", "GetSessionToken").ok(t).keys()
 		session := &principal{world: w, keys: keys}
-		session.admin(t, "POST /v1/bucket-keys/of-acme/erase").lacks(t, "MFA code")
+		session.admin(t, "POST /v1/token").lacks(t, "MFA code")
+		session.admin(t, "POST /v1/bucket-keys/of-acme/erase").lacks(t, "another account")
 		require.Equal(t, http.StatusNotFound, session.admin(t, "DELETE /v1/volumes/"+other.volume).status)
 		session.admin(t, "POST /v1/volumes", object{"size_gib": 1}).ok(t)
 	})

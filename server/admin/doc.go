@@ -1,14 +1,14 @@
-// Package admin serves the admin API of a process over HTTP. routes.go lists the
+// Package admin serves the admin API of a process over HTTP. routes*.go list the
 // routes, and docs/reference/admin-api.md describes them.
 //
 // Package client is the Go client and defines the request and response types. A
 // handler that responds with an engine type, such as health.Status, has a
 // counterpart of that type in client; wire_test.go keeps the two identical in JSON.
 //
-// Each resource has a handler type, which gets what it needs when it is made. The API starts before
-// the [Services] that need a quorum, and [Server.Rebuild] makes new handlers when one has started.
+// The API starts before the [Services] that need a quorum, and [Server.Rebuild] makes new handlers
+// when one has started.
 //
-// To add a route, register it in routes.go, give it an entry in permissions.go, add a method
+// To add a route, register it with its gate in routes.go or a file beside it, add a method
 // to client, and regenerate the reference with
 // UPDATE_DOCS=1 go test ./server/admin -run TestAdminAPIReference.
 //
@@ -22,11 +22,9 @@
 //
 // # Authorization
 //
-// permissions.go has the one table of what each route requires of a caller who signs: an action of
-// Cairn's that opens it, and the AWS actions that it performs. The functions in needs_*.go find
-// the request's resources and ask IAM as the AWS API would, before the handler runs. They replace
-// names by the ids that they checked. Handlers limit lists to scopeOf. The console may call
-// a few routes for users of any account (tenants.go).
+// A route's gate (gate.go) says who may call it at all. For a route about the cluster that is the
+// whole decision. A route about a bucket, volume, filesystem, key or user only decodes its request:
+// its operation, in package manage, takes the caller and authorizes itself.
 //
 // # Contract
 //

@@ -17,14 +17,14 @@ import (
 )
 
 // guard lets in who may call.
-func (a *authenticator) guard(routes *http.ServeMux) http.Handler {
+func (a *authenticator) guard(routes router) http.Handler {
 	origin := http.NewCrossOriginProtection()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		rec := w.(*recording)
 		_, pattern := routes.Handler(r)
-		end := limitBodyTime(w, r, permissionOf(pattern).body)
+		end := limitBodyTime(w, r, routes.gates[pattern].body)
 		defer end()
-		if err := a.mayCall(origin, r, pattern, &rec.call); err != nil {
+		if err := a.mayCall(origin, r, routes.gates[pattern], &rec.call); err != nil {
 			writeError(w, err)
 			return
 		}
@@ -33,7 +33,7 @@ func (a *authenticator) guard(routes *http.ServeMux) http.Handler {
 	})
 }
 
-func (a *authenticator) mayCall(origin *http.CrossOriginProtection, r *http.Request, pattern string, call *audit.Call) error {
+func (a *authenticator) mayCall(origin *http.CrossOriginProtection, r *http.Request, g gate, call *audit.Call) error {
 	if r.URL.Path == "/healthz" || r.URL.Path == "/readyz" {
 		return nil
 	}
@@ -49,7 +49,7 @@ func (a *authenticator) mayCall(origin *http.CrossOriginProtection, r *http.Requ
 		call.Caller = administrator
 		return nil
 	}
-	return a.authenticate(r, pattern, call)
+	return a.authenticate(r, g, call)
 }
 
 func denied(cause error, hint string) error {

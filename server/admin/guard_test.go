@@ -17,6 +17,7 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/control"
 	"github.com/cairn-storage/cairn/blockapi/control/controltest"
 	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/volumeops"
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/server/admin"
@@ -48,7 +49,7 @@ func start(t *testing.T, dev bool) (s *admin.Server, token string) {
 		require.NoFileExists(t, filepath.Join(dir, client.ServerInfoFile))
 	})
 	volumes := control.New(control.Config{Store: st, Keys: controltest.Keys(st), Host: controltest.NewHost(t, st), Logger: cfg.Logger})
-	require.NoError(t, s.Rebuild(admin.Services{Volumes: volumes}))
+	require.NoError(t, s.Rebuild(admin.Services{Volumes: volumes, VolumeOps: volumeops.New(volumes, "us-east-1", func() []string { return nil })}))
 	b, err := os.ReadFile(filepath.Join(dir, client.ServerInfoFile))
 	require.NoError(t, err)
 	var a client.ServerInfo

@@ -71,12 +71,14 @@ func TestIndirectEffectsAreChecked(t *testing.T) {
 		u.admin(t, route).ok(t)
 	})
 
-	t.Run("another account's filesystem is denied, as in 0.2.0", func(t *testing.T) {
+	t.Run("another account's filesystem does not exist", func(t *testing.T) {
 		u := w.root.newUser(t, allowAllBut("iam:*"))
 		w.root.admin(t, "POST /v1/files", object{"name": "theirs", "account": "acme"}).ok(t)
-		assert.True(t, u.admin(t, "GET /v1/files/theirs").denied(t))
-		assert.True(t, u.admin(t, "DELETE /v1/files/theirs").denied(t))
-		assert.True(t, u.admin(t, "POST /v1/files/"+newFilesystem(t, w, "test", nil).id+"/replication", object{"to": "theirs"}).denied(t))
+		for _, route := range []string{"GET /v1/files/", "DELETE /v1/files/"} {
+			absent := u.admin(t, route+"absent")
+			assert.Equal(t, reply{http.StatusNotFound, strings.ReplaceAll(absent.body, "absent", "theirs")}, u.admin(t, route+"theirs"))
+		}
+		assert.Equal(t, http.StatusConflict, u.admin(t, "POST /v1/files/"+newFilesystem(t, w, "test", nil).id+"/replication", object{"to": "theirs"}).status)
 	})
 
 	t.Run("root can make a tenant's keys", func(t *testing.T) {

@@ -4,12 +4,16 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"net/http"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+	dto "github.com/prometheus/client_model/go"
 
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/node/health"
+	"github.com/cairn-storage/cairn/server/manage"
 )
 
 // gatherer joins what the process's parts count, what the runtime counts, and
@@ -143,5 +147,16 @@ func emitUsage(u *client.ResourceUsage, ch chan<- prometheus.Metric) {
 		"journal_appends": u.JournalAppends, "journal_fsyncs": u.JournalFsyncs, "journal_written_bytes": u.JournalWritten,
 	} {
 		ch <- prometheus.MustNewConstMetric(descUsage, prometheus.CounterValue, float64(n), what)
+	}
+}
+
+// serveMetrics leaves out the series of the resources that the caller may not list.
+func serveMetrics(all prometheus.Gatherer, names *manage.Names) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		visible := prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {
+			families, err := all.Gather()
+			return names.Series(recordingOf(r).caller, families), err
+		})
+		promhttp.HandlerFor(visible, promhttp.HandlerOpts{}).ServeHTTP(w, r)
 	}
 }

@@ -4,13 +4,9 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"strconv"
-	"strings"
 
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/health"
-	"github.com/cairn-storage/cairn/objectapi/bucket"
-	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -79,42 +75,6 @@ func (l localNodes) currentFacts(r *http.Request) (*health.Facts, *node.Node, er
 	return health.Collect(r.Context(), n.Fabric(), n.Root()), n, nil
 }
 
-func (l localNodes) bucketRegistry() (*bucket.Registry, error) {
-	n, err := l.first()
-	if err != nil {
-		return nil, err
-	}
-	return bucket.NewRegistry(n.Root()), nil
-}
-
-// nodeOf returns the name of a process's node, or that of the process.
-func (l localNodes) nodeOf(process string) string {
-	if row := l.nodeRow(process); row != nil {
-		return row.Name
-	}
-	return process
-}
-
-// nodeRow returns the node of a process, which is named NODE.NUMBER, if it is known.
-func (l localNodes) nodeRow(process string) *pb.NodeRow {
-	number, _, _ := strings.Cut(process, ".")
-	n, err := l.first()
-	if err != nil {
-		return nil
-	}
-	id, _ := strconv.ParseUint(number, 10, 32) // 0, which no node has, if it is no number
-	return n.Root().View().Node(placement.NodeID(id))
-}
-
-func (l localNodes) nodesOfDisks(disks []uint32) (names []string) {
-	n, err := l.first()
-	if err != nil {
-		return nil
-	}
-	for _, d := range disks {
-		if row := n.Root().View().Disk(placement.DiskID(d)); row != nil {
-			names = append(names, l.nodeOf(strconv.FormatUint(uint64(row.Node), 10)))
-		}
-	}
-	return names
-}
+// First and FirstReady implement [manage.Nodes].
+func (l localNodes) First() (*node.Node, error)      { return l.first() }
+func (l localNodes) FirstReady() (*node.Node, error) { return l.firstReady() }

@@ -47,16 +47,12 @@ var referenceSections = []struct {
 	{"Filesystems", []string{"filesystems.go", "files.go", "shares.go", "nfs.go"}},
 }
 
-// routePatterns returns the patterns that routes.go registers, except the catch-all.
-// A ServeMux cannot list them, so they are read from the source.
-func routePatterns(t *testing.T) (patterns []string) {
-	source, err := os.ReadFile("routes.go")
-	require.NoError(t, err)
-	for _, m := range regexp.MustCompile(`m\.Handle(?:Func)?\("([A-Z]+ /[^"]*)"`).FindAllSubmatch(source, -1) {
-		patterns = append(patterns, string(m[1]))
-	}
-	require.Len(t, patterns, strings.Count(string(source), "m.Handle")-1, "register each route with a literal pattern")
-	return patterns
+// gates returns the gate of each route.
+func gates(*testing.T) map[string]gate { return new(Server).routes(Services{}).gates }
+
+// routePatterns returns the patterns of the routes, except the catch-all.
+func routePatterns(t *testing.T) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(gates(t))), func(pattern string) bool { return pattern == "/" })
 }
 
 // observedCall is the request that a client method sent.

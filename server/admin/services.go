@@ -1,16 +1,13 @@
 package admin
 
 import (
-	"context"
-	"net/http"
-
 	"github.com/cairn-storage/cairn/account/api/cloudtrail"
 	"github.com/cairn-storage/cairn/account/api/iamapi"
 	"github.com/cairn-storage/cairn/account/iam/analyzer"
 	"github.com/cairn-storage/cairn/account/monitor/metric"
-	"github.com/cairn-storage/cairn/blockapi/catalog"
 	"github.com/cairn-storage/cairn/blockapi/control"
 	"github.com/cairn-storage/cairn/blockapi/ec2"
+	"github.com/cairn-storage/cairn/blockapi/volumeops"
 	"github.com/cairn-storage/cairn/objectapi/lifecycle"
 	"github.com/cairn-storage/cairn/server/gateway"
 	"github.com/cairn-storage/cairn/server/offsite"
@@ -23,6 +20,7 @@ import (
 type Services struct {
 	Audit      *cloudtrail.Service
 	Volumes    *control.Service
+	VolumeOps  *volumeops.Service
 	NBD        string   // where clients find volumes; empty: nowhere
 	SecuredNBD *ec2.NBD // nil: their connections are not encrypted
 	Files      *gateway.Files
@@ -45,43 +43,22 @@ var (
 	errNoS3       = &store.Error{Op: "find buckets", Kind: store.KindUnavailable, Hint: "this node is not ready or does not serve S3; try another node"}
 	errNoOffsite  = &store.Error{Op: "use the off-site backup", Kind: store.KindUnavailable, Hint: "the node is not ready; see `cairn status`"}
 	errNoAnalyzer = &store.Error{Op: "analyze access", Kind: store.KindUnavailable, Hint: "the node's services have not started yet; try again"}
+	errNoAudit    = &store.Error{Op: "search audit history", Kind: store.KindUnavailable, Hint: "the node is still starting; see `cairn status`"}
 )
 
-// volumeService holds [Services.Volumes]. Its own methods fail if that is nil.
-type volumeService struct{ *control.Service }
-
-func (s volumeService) get() (*control.Service, error) {
-	if s.Service == nil {
+func (s Services) volumes() (*control.Service, error) {
+	if s.Volumes == nil {
 		return nil, errNoVolumes
 	}
-	return s.Service, nil
+	return s.Volumes, nil
 }
 
-// findVolume returns the volume that the path names.
-func (s volumeService) findVolume(r *http.Request) (*control.Volume, error) {
-	if s.Service == nil {
-		return nil, errNoVolumes
-	}
-	v, err := s.Resolve(r.Context(), scopeOf(r), r.PathValue("volume"))
-	if err != nil {
-		return nil, err
-	}
-	return v, recordingOf(r).check.mayListIn(v.User)
-}
+// fileService holds [Services.Files], for the reports about the cluster.
+type fileService struct{ *gateway.Files }
 
-// namesWith returns names that include that of a volume. It reads those of all volumes only if the
-// request, which called the volume nameOrID, did not give it.
-func (s volumeService) namesWith(ctx context.Context, id catalog.VolumeID, nameOrID string) (map[catalog.VolumeID]string, error) {
-	if catalog.CheckName(nameOrID) == nil {
-		return map[catalog.VolumeID]string{id: nameOrID}, nil
+func (s fileService) get() (*gateway.Files, error) {
+	if s.Files == nil {
+		return nil, errNoFiles
 	}
-	return s.Names(ctx, control.Operator)
-}
-
-// findSnapshot returns the snapshot that the path names.
-func (s volumeService) findSnapshot(r *http.Request) (catalog.SnapshotID, error) {
-	if s.Service == nil {
-		return catalog.SnapshotID{}, errNoVolumes
-	}
-	return s.ResolveSnapshot(r.Context(), scopeOf(r), r.PathValue("id"))
+	return s.Files, nil
 }

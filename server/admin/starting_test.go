@@ -13,6 +13,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/account/audit"
+	"github.com/cairn-storage/cairn/account/caller"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/client"
@@ -21,6 +23,7 @@ import (
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/objectapi/sse"
 	"github.com/cairn-storage/cairn/objectapi/targets"
+	"github.com/cairn-storage/cairn/server/manage"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
 )
@@ -38,7 +41,11 @@ func TestRoutesThatNeedTheStoreWaitForTheNode(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	nodes := func() []*node.Node { return []*node.Node{n} }
-	for _, route := range []func(*http.Request) (any, error){rangeHandler{nodes: nodes}.listRanges, statusHandler{nodes: nodes}.census} {
+	ranges := func(r *http.Request) (any, error) {
+		h := &manage.Ranges{Names: &manage.Names{Nodes: localNodes(nodes)}}
+		return h.List(caller.Token(r, &iam.Origin{}, &audit.Call{}), "", false)
+	}
+	for _, route := range []func(*http.Request) (any, error){ranges, statusHandler{nodes: nodes}.census} {
 		_, err := route(httptest.NewRequestWithContext(ctx, "GET", "/", nil))
 		require.Equal(t, store.KindUnavailable, store.KindOf(err))
 		require.ErrorContains(t, err, "still starting")
@@ -63,7 +70,7 @@ func TestEveryRouteRespondsBeforeServicesStart(t *testing.T) {
 	ofProcess := regexp.MustCompile(`^/$|pprof|/trace|/load|/diagnostics`)
 	ofService := regexp.MustCompile(`/v1/(volume|snapshots|schedules|retentions|files|buckets|audit|history|iam/(import|findings|explain))`)
 	wildcard := regexp.MustCompile(`\{\w+\}`)
-	for pattern := range permissions {
+	for pattern := range gates(t) {
 		if ofProcess.MatchString(pattern) {
 			continue
 		}

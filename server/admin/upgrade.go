@@ -43,7 +43,7 @@ func (h upgradeHandler) upgradeStatus(r *http.Request, n *node.Node) (any, error
 			Name: n.Name, Zone: n.Zone, Up: f.ReportOf(n.Id) != nil, Build: n.Build, MinVersion: max(n.MinVersion, 1), MaxVersion: max(n.MaxVersion, 1),
 		})
 	}
-	mounts, err := h.files.mountVersions(r.Context(), scopeOf(r))
+	mounts, err := h.files.mountVersions(r.Context(), recordingOf(r).caller.Scope())
 	status.Mounts = mounts
 	if err != nil {
 		status.MountsError = health.PlainError(err.Error(), f.Nodes)

@@ -21,6 +21,7 @@ import (
 	"github.com/cairn-storage/cairn/node/recovery"
 	"github.com/cairn-storage/cairn/node/topology"
 	"github.com/cairn-storage/cairn/objectapi/lifecycle"
+	"github.com/cairn-storage/cairn/server/manage"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -117,8 +118,8 @@ func TestClientTypesMatchEngineTypes(t *testing.T) {
 		{history.Page{}, client.AuditPage{}},
 		{lifecycle.Status{}, client.LifecycleStatus{}},
 		{lifecycle.Page{}, client.LifecyclePreview{}},
-		{LifecyclePreview{}, client.LifecyclePreviewRequest{}},
-		{TargetRequest{}, client.CreateTargetRequest{}},
+		{manage.LifecyclePreview{}, client.LifecyclePreviewRequest{}},
+		{manage.TargetRequest{}, client.CreateTargetRequest{}},
 	} {
 		server, public := reflect.TypeOf(pair[0]), reflect.TypeOf(pair[1])
 		t.Run(public.Name(), func(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 
+	"github.com/cairn-storage/cairn/fileapi/guard"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/objectapi/s3api"
 	"github.com/cairn-storage/cairn/store"
@@ -51,12 +52,15 @@ func decodeJSON(b []byte, v any) error {
 }
 
 // Directories implements [s3api.Directories].
-type Directories struct{ store store.Rows }
+type Directories struct {
+	store store.Rows
+	guard *guard.Guard
+}
 
 var _ s3api.Directories = (*Directories)(nil)
 
 // New returns those of a store.
-func New(s store.Rows) *Directories { return &Directories{s} }
+func New(s store.Rows, g *guard.Guard) *Directories { return &Directories{s, g} }
 
 // OpenDirectory implements [s3api.Directories].
 func (d *Directories) OpenDirectory(b []byte) (s3api.Objects, store.Owner, error) {
@@ -64,7 +68,7 @@ func (d *Directories) OpenDirectory(b []byte) (s3api.Objects, store.Owner, error
 	if err != nil {
 		return nil, store.Owner{}, err
 	}
-	rows := machine.NewClient(d.store, at.FS)
+	rows := machine.NewClient(guarded{d.store, d.guard, at.UID == 0}, at.FS)
 	return &bucket{rows: rows, at: at}, rows.Owner(at.Dir), nil
 }
 

@@ -10,7 +10,9 @@
 //   - A request is one command, done by the user that the bucket was given, through all checks
 //     of the filesystem. Readers see the old or the new file, whole. An answer of success means
 //     that it is durable.
-//   - Nothing is kept in memory, and there is no session: a gateway that dies leaves a command
+//   - A caller who is explicitly denied ClientMount on the filesystem can do nothing, and one who is
+//     denied ClientWrite can only read. If the bucket's user is 0, so does ClientRootAccess count.
+//   - No file is kept in memory, and there is no session: a gateway that dies leaves a command
 //     that has happened or has not, and blobs that nothing names, which the engine collects.
 //
 // # Keys

@@ -18,6 +18,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/fileapi/guard"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/fileapi/machine/fsm"
 	"github.com/cairn-storage/cairn/fileapi/mount"
@@ -76,7 +77,7 @@ func newEnv(t testing.TB) *env {
 		}
 		return e.breaks()
 	}}
-	g, err := s3api.New(s3api.Config{Store: st, IAM: e.iam, Keys: sse.New(st, [32]byte{7}), Directories: filebucket.New(st)})
+	g, err := s3api.New(s3api.Config{Store: st, IAM: e.iam, Keys: sse.New(st, [32]byte{7}), Directories: filebucket.New(st, guard.New(st, e.iam, "us-east-1", time.Now, slog.New(slog.DiscardHandler)))})
 	require.NoError(t, err)
 	server := httptest.NewServer(g)
 	e.url = server.URL

@@ -1,10 +1,13 @@
 package filebucket_test
 
 import (
+	"log/slog"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/fileapi/guard"
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	objects "github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/server/filebucket"
@@ -16,7 +19,7 @@ func TestDeleteKeepsAFileWhoseMetadataChanged(t *testing.T) {
 	e.put("x", "x")
 	d, err := (&filebucket.Directory{FS: e.ns, Dir: e.dir, By: machine.By{UID: 1000, GID: 1000}}).Encode()
 	require.NoError(t, err)
-	b, _, err := filebucket.New(e.mem).OpenDirectory(d)
+	b, _, err := filebucket.New(e.mem, guard.New(e.mem, e.iam, "us-east-1", time.Now, slog.New(slog.DiscardHandler))).OpenDirectory(d)
 	require.NoError(t, err)
 	obj, err := b.Get(t.Context(), 0, "x", objects.Window{})
 	require.NoError(t, err)

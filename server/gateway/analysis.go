@@ -73,7 +73,7 @@ func (a volumeAnalysis) Explain(ctx context.Context, q *analyzer.Question) (*ana
 	return q.Ask(r.Request(q.Action, q.Who)), nil
 }
 
-// explainModification asks about a volume as it is and as it will be, like [permit.Demands.Modification].
+// explainModification asks about a volume as it is and as it will be, like volumeops.Service.Modify.
 func explainModification(q analyzer.Question, volume permit.Resource) *analyzer.Explanation {
 	changed := []string{"ec2:volumesize", "ec2:volumetype", "ec2:volumeiops", "ec2:volumethroughput"}
 	before := q

@@ -20,6 +20,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/compaction"
 	"github.com/cairn-storage/cairn/fileapi/efs"
+	"github.com/cairn-storage/cairn/fileapi/fileops"
 	"github.com/cairn-storage/cairn/fileapi/lifecycle"
 	"github.com/cairn-storage/cairn/fileapi/replica"
 	"github.com/cairn-storage/cairn/fileapi/share"
@@ -55,6 +56,8 @@ type FilesConfig struct {
 // Files are the filesystems, and the address at which this process serves mounts.
 type Files struct {
 	*catalog.Catalog
+	// Ops are the operations that callers ask for.
+	Ops *fileops.Service
 	// API is that of Amazon EFS, which [Config.Services] wants.
 	API *efs.Handler
 	// Shares manages the directories that have an access point and a quota.
@@ -75,6 +78,7 @@ type Files struct {
 func StartFiles(cfg FilesConfig) (*Files, error) {
 	f := &Files{Catalog: catalog.New(cfg.Store, cfg.Logger), names: cfg.Store, creds: cfg.Credentials, region: cfg.Region, targets: targetFinder{peers: cfg.Peers}}
 	f.Day, f.Accounts = cmp.Or(cfg.Day, catalog.Day), cfg.IAM
+	f.Ops = fileops.New(f.Catalog, cfg.Keys, cfg.Region)
 	f.Shares = &share.Service{Files: f.Catalog, Store: cfg.Store, Keys: cfg.Keys, Logger: cfg.Logger}
 	var err error
 	f.API, err = efs.New(efs.Config{

@@ -24,6 +24,7 @@ import (
 	"github.com/cairn-storage/cairn/account/audit"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/iam/sigv4"
+	"github.com/cairn-storage/cairn/fileapi/guard"
 	"github.com/cairn-storage/cairn/fileapi/quota"
 	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/internal/forwarded"
@@ -91,9 +92,10 @@ func Start(cfg Config) (*Server, error) {
 		return nil, fmt.Errorf("listen for S3 (--s3): %w; %s", err, listen.Advice(err))
 	}
 	files := quota.New(cfg.Store, cfg.IAM, clustertime.Now, cfg.Logger).Rows(s3api.Present(cfg.Store))
+	mounts := guard.New(cfg.Store, cfg.IAM, cfg.Region, clustertime.Now, cfg.Logger)
 	g, err := s3api.New(s3api.Config{
 		Keys: cfg.Keys, Plain: cfg.Plain, Audit: cfg.Audit,
-		Store: cfg.Store, IAM: cfg.IAM, Directories: filebucket.New(files), Region: cfg.Region, Domains: cfg.Domains,
+		Store: cfg.Store, IAM: cfg.IAM, Directories: filebucket.New(files, mounts), Region: cfg.Region, Domains: cfg.Domains,
 		Day: cfg.Day, RestoreTime: cfg.RestoreTime, RejectV2: cfg.RejectV2, Limits: cfg.Limits,
 		Logger: cfg.Logger, Registerer: cfg.Registerer, ClassicBuckets: cfg.Classic,
 		Targets: cfg.Targets, Connect: sinks.Open, TempDir: cfg.TempDir,

@@ -20,6 +20,7 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/ebs"
 	"github.com/cairn-storage/cairn/blockapi/ec2"
 	block "github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/volumeops"
 	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/objectapi/sse"
 	"github.com/cairn-storage/cairn/server/gateway"
@@ -37,9 +38,11 @@ func startAll(t *testing.T) (url string, key iam.Key) {
 	require.NoError(t, err)
 	log := slog.New(slog.DiscardHandler)
 	volumes := control.New(control.Config{Store: st, Keys: controltest.Keys(st), Host: controltest.NewHost(t, st), Logger: log})
-	e, err := ec2.New(ec2.Config{Volumes: volumes, IAM: users, Region: "us-east-1", Zones: func() []string { return []string{"a", "b", "c"} }, Logger: log})
+	zones := func() []string { return []string{"a", "b", "c"} }
+	ops := volumeops.New(volumes, "us-east-1", zones)
+	e, err := ec2.New(ec2.Config{Volumes: ops, IAM: users, Region: "us-east-1", Zones: zones, Logger: log})
 	require.NoError(t, err)
-	b, err := ebs.New(ebs.Config{Volumes: volumes, IAM: users, Region: "us-east-1", Logger: log})
+	b, err := ebs.New(ebs.Config{Volumes: ops, IAM: users, Region: "us-east-1", Logger: log})
 	require.NoError(t, err)
 	s, err := gateway.Start(gateway.Config{
 		Addr: "127.0.0.1:0", Store: st, IAM: users, Keys: sse.New(st, [32]byte{1}), Region: "us-east-1", Logger: log,

@@ -23,6 +23,7 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/host"
 	"github.com/cairn-storage/cairn/blockapi/nbd"
 	"github.com/cairn-storage/cairn/blockapi/nbdauth"
+	"github.com/cairn-storage/cairn/blockapi/volumeops"
 	"github.com/cairn-storage/cairn/internal/listen"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -54,6 +55,8 @@ type VolumesConfig struct {
 // Volumes are the volumes that a process serves, over NBD and to the APIs about them.
 type Volumes struct {
 	*control.Service
+	// Ops are the operations that callers ask for.
+	Ops *volumeops.Service
 	// APIs are those that [Config.Services] wants.
 	APIs map[string]http.Handler
 	// Secured issues client certificates; nil if NBD is not served with TLS.
@@ -136,14 +139,15 @@ func (v *Volumes) serveAPIs(cfg *VolumesConfig, authority *nbdauth.Authority) er
 	if cfg.TLS != nil && v.listener != nil {
 		v.Secured = &ec2.NBD{Address: v.Addr(), Authority: authority, Roots: func() []*x509.Certificate { return cfg.TLS.roots(authority) }}
 	}
+	v.Ops = volumeops.New(v.Service, cfg.Region, cfg.Zones)
 	e, err := ec2.New(ec2.Config{
-		Volumes: v.Service, IAM: cfg.IAM, Region: cfg.Region, Zones: cfg.Zones, NBD: v.Secured, Logger: cfg.Requests, Registerer: cfg.Registerer,
+		Volumes: v.Ops, IAM: cfg.IAM, Region: cfg.Region, Zones: cfg.Zones, NBD: v.Secured, Logger: cfg.Requests, Registerer: cfg.Registerer,
 	})
 	if err != nil {
 		return err
 	}
 	v.closers = append(v.closers, e.Close)
-	b, err := ebs.New(ebs.Config{Volumes: v.Service, IAM: cfg.IAM, Region: cfg.Region, Logger: cfg.Requests, Registerer: cfg.Registerer})
+	b, err := ebs.New(ebs.Config{Volumes: v.Ops, IAM: cfg.IAM, Region: cfg.Region, Logger: cfg.Requests, Registerer: cfg.Registerer})
 	if err != nil {
 		return err
 	}

@@ -20,9 +20,11 @@ var floors = map[string]int{
 
 // accountFloors does the same for the folders inside account.
 var accountFloors = map[string]int{
-	"api":   4,
-	"kms":   3,
-	"audit": 2, "monitor": 2,
+	"api":    6,
+	"keyops": 5,
+	"caller": 4,
+	"kms":    3,
+	"audit":  2, "monitor": 2,
 	"iam": 1, "table": 1,
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cairn-storage/cairn/account/audit"
+	"github.com/cairn-storage/cairn/account/caller"
 )
 
 // dataEvents are the operations that CloudTrail counts as such, with the type of their resources.
@@ -23,7 +24,7 @@ var secretless = map[string]bool{"ec2": true, "ebs": true, "elasticfilesystem": 
 // record gives a request and its answer to the recorder of its context, if it has one.
 func (g *Gate) record(q *Request, a *Reply) {
 	recorder, c := audit.From(q.Context()), &q.Call
-	if recorder == nil {
+	if recorder == nil || caller.IsDryRun(q.Context()) {
 		return
 	}
 	c.Service, c.Name, c.Who, c.RequestID = g.cfg.Service, cmp.Or(a.Operation, q.Operation), q.Who, q.ID

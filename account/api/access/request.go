@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/cairn-storage/cairn/account/caller"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/iam/sigv4"
 	"github.com/cairn-storage/cairn/internal/clustertime"
@@ -91,6 +92,9 @@ func (g *Gate) identify(q *Request) error {
 	q.Request = q.WithContext(iam.WithCaller(q.Context(), q.Who, q.Origin))
 	return nil
 }
+
+// Caller returns the request's caller, for operations that authorize themselves.
+func (q *Request) Caller() *caller.Caller { return caller.Signed(q.Request, q.Who, q.Origin, &q.Call) }
 
 // Authorize is [iam.Identity.Authorize] of the request's caller and origin.
 func (q *Request) Authorize(r iam.Request) error {

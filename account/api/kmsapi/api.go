@@ -18,7 +18,9 @@ import (
 	"github.com/cairn-storage/cairn/account/api/access"
 	"github.com/cairn-storage/cairn/account/api/access/jsonrpc"
 	"github.com/cairn-storage/cairn/account/api/access/query"
+	"github.com/cairn-storage/cairn/account/caller"
 	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/keyops"
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -28,6 +30,7 @@ const Service = "kms"
 
 type api struct {
 	keys   *kms.Service
+	ops    *keyops.Service
 	users  *iam.Service
 	region string
 }
@@ -35,7 +38,7 @@ type api struct {
 // New returns the handler of the API; it fills in cfg.Service. Close it.
 func New(cfg access.Config, keys *kms.Service) (*jsonrpc.Handler, error) {
 	cfg.Service = Service
-	a := &api{keys, cfg.IAM, cfg.Region}
+	a := &api{keys, keyops.New(keys, cfg.Region), cfg.IAM, cfg.Region}
 	return jsonrpc.New(cfg, &jsonrpc.API{Target: "TrentService", Version: "1.1", Errors: word, Operations: map[string]query.Operation{
 		"CancelKeyDeletion":               query.Op(a.cancelKeyDeletion),
 		"CreateAlias":                     query.Op(a.createAlias),
@@ -115,14 +118,31 @@ func (a *api) discreet(q *access.Request, k *kms.Key, action string, err error) 
 // key returns the key of an id or ARN if the caller may do the request's operation to it.
 func (a *api) key(q *access.Request, name string, u kms.Use) (kms.Key, error) {
 	u.Action = q.Operation
-	if n, _ := kms.ParseName(name); n.Alias != "" && u.Action != "DescribeKey" {
-		return kms.Key{}, refuse("NotFoundException", "Invalid keyId %.256q: this operation takes the id or the ARN of a key, not an alias.", name)
-	}
-	k, err := a.find(q, name, u.Action)
+	k, err := a.findByID(q, name)
 	if err != nil {
 		return k, err
 	}
 	return k, a.discreet(q, &k, u.Action, a.keys.Permit(q.Context(), k.ID, u))
+}
+
+// findByID is [api.find] for the operations that take no alias.
+func (a *api) findByID(q *access.Request, name string) (kms.Key, error) {
+	if n, _ := kms.ParseName(name); n.Alias != "" && q.Operation != "DescribeKey" {
+		return kms.Key{}, refuse("NotFoundException", "Invalid keyId %.256q: this operation takes the id or the ARN of a key, not an alias.", name)
+	}
+	return a.find(q, name, q.Operation)
+}
+
+// change runs an operation of package keyops. No other account can be allowed one.
+func (a *api) change(q *access.Request, name string, operation func(*caller.Caller, *kms.Key) (kms.Key, error)) (kms.Key, error) {
+	k, err := a.findByID(q, name)
+	if err != nil {
+		return k, err
+	}
+	if k.Owner != q.Who.CanonicalID {
+		return kms.Key{}, noAccess(q, q.Operation)
+	}
+	return operation(q.Caller(), &k)
 }
 
 // permit asks the caller's own policies for an operation that is about no key.

@@ -2,11 +2,11 @@ package kmsapi
 
 import (
 	"cmp"
-	"strconv"
 	"time"
 
 	"github.com/cairn-storage/cairn/account/api/access"
 	"github.com/cairn-storage/cairn/account/api/access/query"
+	"github.com/cairn-storage/cairn/account/caller"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/kms"
 )
@@ -66,24 +66,16 @@ func (a *api) createKey(q *access.Request, in *createKeyInput) (*described, erro
 	if err != nil {
 		return nil, err
 	}
-	r := iam.Request{Action: "kms:CreateKey", Resource: "*", Keys: bypassKey(kms.KeysOfAll(), in.BypassPolicyLockoutSafetyCheck).RequestTags(tags)}
-	if err = q.Authorize(r); err == nil && len(tags) > 0 {
-		r.Action = "kms:TagResource"
-		err = q.Authorize(r)
-	}
-	if err != nil {
-		return nil, err
-	}
-	if !in.supported() {
-		return nil, refuse("UnsupportedOperationException", "Cairn creates only single-region keys with spec %s, usage %s and origin %s.", symmetric, encryptDecrypt, origin)
-	}
 	spec := kms.Spec{Owner: q.Who.CanonicalID, Description: in.Description, Tags: tags}
-	if in.Policy != "" {
-		if spec.Policy, err = a.newPolicy(q, kms.Key{ID: "new", Owner: spec.Owner, Tags: tags}, in.Policy, in.BypassPolicyLockoutSafetyCheck); err != nil {
-			return nil, err
+	k, err := a.ops.Create(q.Caller(), spec, bypassKey(iam.Keys{}, in.BypassPolicyLockoutSafetyCheck), func() (*iam.ResourcePolicy, error) {
+		if !in.supported() {
+			return nil, refuse("UnsupportedOperationException", "Cairn creates only single-region keys with spec %s, usage %s and origin %s.", symmetric, encryptDecrypt, origin)
 		}
-	}
-	k, err := a.keys.Create(q.Context(), spec)
+		if in.Policy == "" {
+			return nil, nil
+		}
+		return a.newPolicy(q, kms.Key{ID: "new", Owner: spec.Owner, Tags: tags}, in.Policy, in.BypassPolicyLockoutSafetyCheck)
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -139,18 +131,12 @@ func (a *api) updateKeyDescription(q *access.Request, in *descriptionInput) (*qu
 }
 
 func (a *api) enableKey(q *access.Request, in *ofKey) (*query.None, error) {
-	k, err := a.key(q, in.KeyId, kms.Use{})
-	if err == nil {
-		_, err = a.keys.Enable(q.Context(), k.ID)
-	}
+	_, err := a.change(q, in.KeyId, a.ops.Enable)
 	return nil, err
 }
 
 func (a *api) disableKey(q *access.Request, in *ofKey) (*query.None, error) {
-	k, err := a.key(q, in.KeyId, kms.Use{})
-	if err == nil {
-		_, err = a.keys.Disable(q.Context(), k.ID)
-	}
+	_, err := a.change(q, in.KeyId, a.ops.Disable)
 	return nil, err
 }
 
@@ -167,10 +153,7 @@ type deletion struct {
 
 func (a *api) scheduleKeyDeletion(q *access.Request, in *deletionInput) (*deletion, error) {
 	days := *cmp.Or(in.PendingWindowInDays, new(30))
-	k, err := a.key(q, in.KeyId, kms.Use{Keys: iam.Keys{}.Set("kms:ScheduleKeyDeletionPendingWindowInDays", strconv.Itoa(days))})
-	if err == nil {
-		k, err = a.keys.Delete(q.Context(), k.ID, time.Duration(days)*24*time.Hour)
-	}
+	k, err := a.change(q, in.KeyId, func(c *caller.Caller, k *kms.Key) (kms.Key, error) { return a.ops.Delete(c, k, days) })
 	return &deletion{k.ARN(a.region), states[k.State], when(k.Deletion), days}, err
 }
 

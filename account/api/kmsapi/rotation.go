@@ -50,10 +50,7 @@ func (a *api) getKeyRotationStatus(q *access.Request, in *ofKey) (*rotationStatu
 }
 
 func (a *api) rotateKeyOnDemand(q *access.Request, in *ofKey) (*ofKey, error) {
-	k, err := a.key(q, in.KeyId, kms.Use{})
-	if err == nil {
-		k, err = a.keys.Rotate(q.Context(), k.ID)
-	}
+	k, err := a.change(q, in.KeyId, a.ops.Rotate)
 	return &ofKey{k.ARN(a.region)}, err
 }
 

@@ -37,6 +37,8 @@ type Explanation struct {
 	client.AccessExplanation
 
 	Owner string `json:"-"` // the canonical id of the resource's account; empty: the caller's
+	// AllowedByOwnPolicies says that the request would be allowed if the resource's policy allowed it.
+	AllowedByOwnPolicies bool `json:"-"`
 }
 
 // NewExplanation returns what IAM has explained, with the notes of a service.
@@ -45,6 +47,7 @@ func NewExplanation(e iam.Explanation, notes ...string) *Explanation {
 		Allowed: e.Allowed(), ExplicitDeny: e.Decision == policy.Deny, Reason: e.Sentence,
 		Notes: append([]string{}, notes...), Policies: []client.PolicyEvaluation{},
 	}}
+	x.AllowedByOwnPolicies = ownPoliciesAllow(e)
 	for _, p := range e.Policies {
 		shown := client.PolicyEvaluation{Kind: string(p.Layer), Name: p.Name}
 		for _, s := range p.Steps {
@@ -55,6 +58,23 @@ func NewExplanation(e iam.Explanation, notes ...string) *Explanation {
 		x.Policies = append(x.Policies, shown)
 	}
 	return x
+}
+
+func ownPoliciesAllow(e iam.Explanation) bool {
+	layers := map[iam.Layer]policy.Decision{iam.LayerIdentity: policy.Silent}
+	for _, p := range e.Policies {
+		decision := layers[p.Layer]
+		for _, step := range p.Steps {
+			decision = max(decision, step.Decision)
+		}
+		layers[p.Layer] = decision
+	}
+	for layer, decision := range layers {
+		if layer != iam.LayerResource && decision != policy.Allow {
+			return false
+		}
+	}
+	return e.By != iam.LayerCredentials
 }
 
 // Ask explains the request that a service has made of the question, with the question's keys and
@@ -99,6 +119,11 @@ func (a *Analyzer) Explain(ctx context.Context, query client.AccessQuery, now ti
 	return a.explain(ctx, who, a.origin(now), query)
 }
 
+// ExplainAs decides a query for an identity as it is, whatever principal the query names.
+func (a *Analyzer) ExplainAs(ctx context.Context, who *iam.Identity, from *iam.Origin, query client.AccessQuery) (*Explanation, error) {
+	return a.explain(ctx, who, from, query)
+}
+
 // origin is that of a request that nobody makes.
 func (a *Analyzer) origin(now time.Time) *iam.Origin {
 	return &iam.Origin{Time: now, Region: a.Region, Secure: true}
@@ -113,7 +138,7 @@ func newQuestion(who *iam.Identity, from *iam.Origin, query client.AccessQuery) 
 	for key, values := range query.ConditionKeys {
 		q.Keys[strings.ToLower(key)] = append(q.Keys[strings.ToLower(key)], values...)
 	}
-	q.Every = slices.Contains(q.Keys[strings.ToLower(KeyEvery)], "true") && strings.HasSuffix(q.Resource, "*")
+	q.Every = slices.Contains(q.Keys[strings.ToLower(KeyEvery)], "true")
 	return q
 }
 

@@ -16,7 +16,7 @@ type Set struct {
 
 // applyToSet is the part of apply that looks at resources and conditions, for a request with a Set.
 func (e *evaluation) applyToSet(s *statement, r *Request) mismatch {
-	prefix := strings.TrimSuffix(r.Resource, "*")
+	prefix, many := strings.CutSuffix(r.Resource, "*")
 	some, all := false, false
 	for _, p := range s.resources {
 		if slices.ContainsFunc(p.keys(), r.Set.Varies) {
@@ -28,8 +28,8 @@ func (e *evaluation) applyToSet(s *statement, r *Request) mismatch {
 			continue
 		}
 		p = pattern{tokens: tokens}
-		all = all || tokens[len(tokens)-1].kind == anyRun && e.match(p, prefix)
-		some = some || all || e.overlapsARN(p, prefix)
+		all = all || (!many || tokens[len(tokens)-1].kind == anyRun) && e.match(p, prefix)
+		some = some || all || many && e.overlapsARN(p, prefix)
 	}
 	if s.notResource {
 		matchesSome := some

@@ -36,6 +36,8 @@ func (f *volumeFlags) performance(c *cobra.Command, existing bool) {
 	typ, iops, throughput := "gp3, or a source volume's", "3000 for gp3, or a source volume's", "125, or a source volume's"
 	if existing {
 		typ, iops, throughput = "unchanged", "unchanged", "unchanged"
+	} else {
+		c.Flags().StringVar(&f.Zone, "zone", "", "zone that policies and EC2 see; the data spans all zones (default none, or a source volume's)")
 	}
 	c.Flags().StringVar(&f.Type, "type", "", "volume type: gp3, gp2, io2, io1, st1, sc1, standard or unlimited (default "+typ+")")
 	c.Flags().Uint32Var(&f.IOPS, "iops", 0, "provisioned IOPS, for gp3, io1 and io2 (default "+iops+")")

@@ -1,12 +1,15 @@
 package single
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"hash/crc32"
 	"slices"
 	"time"
 
+	"github.com/cairn-storage/cairn/account/audit"
+	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/iam/policy"
 	"github.com/cairn-storage/cairn/node/offsite/archive"
 	"github.com/cairn-storage/cairn/objectapi/authz"
@@ -26,7 +29,27 @@ func (r *restorer) bucket(ctx context.Context) error {
 		return err
 	}
 	buckets := bucket.NewRegistry(r.Store)
-	to, err := r.newBucket(ctx, buckets, from)
+	latest, err := buckets.Read(ctx, from.Name)
+	if store.Is(err, store.KindNotFound) || err == nil && latest.ID != from.ID {
+		latest = from
+	} else if err != nil {
+		return err
+	}
+	owner, err := r.owner(ctx, from.Owner)
+	if err == nil {
+		err = r.authorizeBucket(owner.CanonicalID, from, latest)
+	}
+	if err != nil {
+		return err
+	}
+	ctx, err = r.proceed()
+	if err == nil {
+		err = r.checkPrefix(ctx, from)
+	}
+	if err != nil {
+		return err
+	}
+	to, err := r.newBucket(ctx, buckets, owner, from, latest)
 	if err != nil {
 		return err
 	}
@@ -51,7 +74,25 @@ func (r *restorer) bucket(ctx context.Context) error {
 	return err
 }
 
-// sourceBucket returns the bucket of the point, if there is anything to restore.
+// authorizeBucket needs what a client would, to copy every version under the prefix into a new bucket.
+func (r *restorer) authorizeBucket(owner string, originals ...*bucket.Bucket) error {
+	const create = "s3:CreateBucket"
+	c := r.caller
+	c.Performs(create)
+	for _, b := range originals {
+		err := cmp.Or(
+			authz.AuthorizeListing(c, b, authz.ListBucket, "s3:ListBucketVersions"),
+			authz.AuthorizeVersions(c, b, authz.GetObject, r.Path), authz.AuthorizeVersions(c, b, "s3:GetObjectTagging", r.Path),
+		)
+		if err != nil {
+			return err
+		}
+	}
+	copied := &bucket.Bucket{Name: r.NewName, Owner: owner}
+	return cmp.Or(authz.AuthorizeBucket(c, copied, create), authz.Authorize(c, authz.Question{Bucket: copied, Action: "s3:PutObject", Key: r.Path + "*", Every: true}))
+}
+
+// sourceBucket returns the bucket of the point.
 func (r *restorer) sourceBucket(ctx context.Context) (*bucket.Bucket, error) {
 	from, err := bucket.NewRegistry(r.source).Read(ctx, r.Name)
 	if err != nil {
@@ -60,24 +101,25 @@ func (r *restorer) sourceBucket(ctx context.Context) (*bucket.Bucket, error) {
 	if from.Has(bucket.FieldDirectory) {
 		return nil, store.Errorf(store.KindInvalid, "restore", "bucket %q is a directory of a filesystem; restore that instead", r.Name)
 	}
+	return from, nil
+}
+
+// checkPrefix fails if there is nothing to restore under the request's prefix.
+func (r *restorer) checkPrefix(ctx context.Context, from *bucket.Bucket) error {
 	page, err := machine.NewClient(r.source).ListVersions(ctx, from.NS(), machine.ListVersions{List: machine.List{Prefix: r.Path, Max: 1}})
 	if _, _, confined := archive.DamageOf(err).ObjectKeys(); confined {
-		return from, nil
+		return nil
 	}
 	if err == nil && r.Path != "" && len(page.Entries) == 0 && !page.More {
 		err = r.notInPoint("key with the prefix", r.Path, machine.NoKey(r.Path))
 	}
-	return from, err
+	return err
 }
 
 // newBucket creates the bucket for the copy, or returns that of an interrupted one.
-func (r *restorer) newBucket(ctx context.Context, buckets *bucket.Registry, from *bucket.Bucket) (*bucket.Bucket, error) {
-	owner, err := r.owner(ctx, from.Owner)
-	if err != nil {
-		return nil, err
-	}
+func (r *restorer) newBucket(ctx context.Context, buckets *bucket.Registry, owner iam.Account, from, latest *bucket.Bucket) (*bucket.Bucket, error) {
 	mark := machine.Pair{Name: incompleteTag, Value: fmt.Sprintf("%s %s %08x", r.point.ID, r.Name, crc32.ChecksumIEEE([]byte(r.Path)))}
-	settings, err := r.bucketSettings(ctx, buckets, from, owner.CanonicalID)
+	settings, err := r.bucketSettings(ctx, from, latest, owner.CanonicalID)
 	if err != nil {
 		return nil, err
 	}
@@ -96,7 +138,7 @@ func (r *restorer) newBucket(ctx context.Context, buckets *bucket.Registry, from
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute) // a bucket without the tag cannot be continued
 	defer cancel()
-	if err := r.S3.CreateBucket(ctx, owner.Name, r.NewName); err != nil {
+	if err := r.S3.CreateBucket(audit.Quiet(ctx), owner.Name, r.NewName); err != nil {
 		return nil, err
 	}
 	to, err = buckets.Read(ctx, r.NewName)
@@ -118,13 +160,7 @@ func setDocs(ctx context.Context, buckets *bucket.Registry, to *bucket.Bucket, s
 }
 
 // bucketSettings returns those that the copy takes from its original.
-func (r *restorer) bucketSettings(ctx context.Context, buckets *bucket.Registry, from *bucket.Bucket, owner string) (docs bucket.Docs, _ error) {
-	latest, err := buckets.Read(ctx, from.Name)
-	if store.Is(err, store.KindNotFound) || err == nil && latest.ID != from.ID {
-		latest = from
-	} else if err != nil {
-		return docs, err
-	}
+func (r *restorer) bucketSettings(ctx context.Context, from, latest *bucket.Bucket, owner string) (docs bucket.Docs, _ error) {
 	tags, err := latest.Tags()
 	if err != nil && archive.DamageOf(err) == nil {
 		return docs, err

@@ -15,8 +15,9 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// Contents lists the resources that can be restored from a point.
-func Contents(ctx context.Context, point *archive.Point, machines []store.Machine) (*client.OffsiteContents, error) {
+// Contents lists the resources that can be restored from a point. listed reports whether to include
+// those of a kind in the account of a canonical id.
+func Contents(ctx context.Context, point *archive.Point, machines []store.Machine, listed func(store.Kind, string) bool) (*client.OffsiteContents, error) {
 	contents, err := point.Open(ctx)
 	if err != nil {
 		return nil, err
@@ -29,6 +30,9 @@ func Contents(ctx context.Context, point *archive.Point, machines []store.Machin
 	list := &client.OffsiteContents{OffsitePoint: point.Describe(), Buckets: []string{}, Volumes: []string{}, Filesystems: []string{}}
 	entries := contents.Map.Namespaces()
 	for _, ns := range contents.Namespaces() {
+		if ns.Kind() != store.KindBlock && !listed(ns.Kind(), entries[ns].Owner) { // a family may have several owners
+			continue
+		}
 		switch ns.Kind() {
 		case store.KindObject:
 			if b, err := bucket.Open(entries[ns]); err != nil || !b.Has(bucket.FieldDirectory) { // else a filesystem has its data
@@ -37,11 +41,11 @@ func Contents(ctx context.Context, point *archive.Point, machines []store.Machin
 		case store.KindFile:
 			list.Filesystems = append(list.Filesystems, entries[ns].Name)
 		case store.KindBlock:
-			ids, err := volumesOf(ctx, source, ns)
+			ids, err := volumesOf(ctx, source, ns, listed)
 			if err != nil {
 				return nil, err
 			}
-			orphans, err := snapshotsWithout(ctx, source, ns, ids)
+			orphans, err := snapshotsWithout(ctx, source, ns, ids, listed)
 			if err != nil {
 				return nil, err
 			}
@@ -58,14 +62,14 @@ func Contents(ctx context.Context, point *archive.Point, machines []store.Machin
 }
 
 // snapshotsWithout returns the IDs of a family's snapshots that are of none of its volumes.
-func snapshotsWithout(ctx context.Context, source store.Store, family store.NS, volumes []catalog.VolumeID) (ids []string, err error) {
+func snapshotsWithout(ctx context.Context, source store.Store, family store.NS, volumes []catalog.VolumeID, listed func(store.Kind, string) bool) (ids []string, err error) {
 	for page := (&machine.Snapshots{More: true}); page.More; {
 		page, err = machine.NewClient(source).Snapshots(ctx, family, 0, page.Next, machine.MaxPage)
 		if err != nil {
 			return nil, err
 		}
 		for _, s := range page.Snapshots {
-			if s.State == machine.SnapshotCompleted && !slices.Contains(volumes, catalog.VolumeID{Family: family, Branch: s.Branch}) {
+			if s.State == machine.SnapshotCompleted && listed(store.KindBlock, s.Owner) && !slices.Contains(volumes, catalog.VolumeID{Family: family, Branch: s.Branch}) {
 				ids = append(ids, catalog.SnapshotID{Family: family, Number: s.ID}.String())
 			}
 		}
@@ -73,7 +77,7 @@ func snapshotsWithout(ctx context.Context, source store.Store, family store.NS, 
 	return ids, nil
 }
 
-func volumesOf(ctx context.Context, source store.Store, family store.NS) (ids []catalog.VolumeID, _ error) {
+func volumesOf(ctx context.Context, source store.Store, family store.NS, listed func(store.Kind, string) bool) (ids []catalog.VolumeID, _ error) {
 	var after machine.Branch
 	for {
 		page, err := machine.NewClient(source).Volumes(ctx, family, after, machine.MaxPage)
@@ -82,7 +86,7 @@ func volumesOf(ctx context.Context, source store.Store, family store.NS) (ids []
 		}
 		for _, v := range page.Volumes {
 			after = v.Branch
-			if v.State == machine.VolumeActive || v.State == machine.VolumeRecoverable {
+			if (v.State == machine.VolumeActive || v.State == machine.VolumeRecoverable) && listed(store.KindBlock, v.User) {
 				ids = append(ids, catalog.VolumeID{Family: family, Branch: v.Branch})
 			}
 		}

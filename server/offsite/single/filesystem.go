@@ -11,6 +11,8 @@ import (
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/fileapi/backup"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/fileops"
+	"github.com/cairn-storage/cairn/fileapi/guard"
 	"github.com/cairn-storage/cairn/fileapi/mount"
 	"github.com/cairn-storage/cairn/internal/xgcm"
 	"github.com/cairn-storage/cairn/store"
@@ -24,6 +26,20 @@ func (r *restorer) filesystem(ctx context.Context) error {
 	if err != nil {
 		return r.notInPoint("filesystem", r.Name, err)
 	}
+	latest, err := r.Files.Find(ctx, from.ID())
+	if store.Is(err, store.KindNotFound) {
+		latest = from
+	} else if err != nil {
+		return err
+	}
+	to, err := r.planFilesystem(ctx, from, latest)
+	if err != nil {
+		return err
+	}
+	ctx, err = r.proceed()
+	if err != nil {
+		return err
+	}
 	source, err := r.mount(ctx, from, r.sourceKeys, mount.Config{Store: r.source, Strict: true})
 	if err != nil {
 		return err
@@ -32,14 +48,15 @@ func (r *restorer) filesystem(ctx context.Context) error {
 	if _, err := backup.Stat(ctx, source, r.Path); err != nil {
 		return r.notInPoint("path", r.Path, err)
 	}
-	to, err := r.newFilesystem(ctx, from)
+	created, err := r.newFilesystem(ctx, to)
 	if err != nil {
 		return err
 	}
-	if err := r.copyFiles(ctx, source, to); err != nil {
+	r.caller.Touch(created.ARN(r.Region), created.Owner)
+	if err := r.copyFiles(ctx, source, created); err != nil {
 		return fmt.Errorf("filesystem %s is incomplete; delete it and repeat the command: %w", r.NewName, err)
 	}
-	return r.Files.Change(ctx, to, func(s *catalog.Settings) error {
+	return r.Files.Change(ctx, created, func(s *catalog.Settings) error {
 		s.Tags = slices.DeleteFunc(s.Tags, isIncomplete)
 		return nil
 	})
@@ -59,7 +76,15 @@ func (r *restorer) copyFiles(ctx context.Context, source *mount.FS, to *catalog.
 	return backup.Transfer(ctx, source, r.Path, dest, r.meter.Add, r.damaged)
 }
 
-func (r *restorer) newFilesystem(ctx context.Context, from *catalog.Filesystem) (*catalog.Filesystem, error) {
+// planFilesystem returns the copy that is to be made, if the caller may create it, and restore and
+// read the original as the superuser.
+func (r *restorer) planFilesystem(ctx context.Context, from, latest *catalog.Filesystem) (*fileops.NewFilesystem, error) {
+	r.caller.Performs(fileops.ActionCreate)
+	for _, f := range []*catalog.Filesystem{from, latest} {
+		if err := r.FileOps.Authorize(r.caller, f, fileops.Prefix+"Restore", guard.ActionMount, guard.ActionRoot); err != nil {
+			return nil, err
+		}
+	}
 	owner, err := r.owner(ctx, from.Owner)
 	if err != nil {
 		return nil, err
@@ -68,21 +93,31 @@ func (r *restorer) newFilesystem(ctx context.Context, from *catalog.Filesystem) 
 	if err != nil {
 		return nil, err
 	}
-	settings, err := r.filesystemProtection(ctx, from, old, owner.CanonicalID)
+	now, err := latest.Settings()
 	if err != nil {
 		return nil, err
 	}
+	x := &fileops.NewFilesystem{Name: r.NewName, Owner: owner.CanonicalID, Settings: r.filesystemProtection(from, old, now, owner.CanonicalID)}
 	if old.Encryption != nil {
-		settings.Encryption, err = catalog.NewEncryption(ctx, r.Keys, owner.CanonicalID, r.NewName, old.Encryption.KeyID)
+		x.Encrypted = true
+		x.Key = old.Encryption.KeyID
+	}
+	return x, r.FileOps.AuthorizeCreation(r.caller, x.Owner, x.Encrypted, x.Settings.Tags)
+}
+
+func (r *restorer) newFilesystem(ctx context.Context, x *fileops.NewFilesystem) (_ *catalog.Filesystem, err error) {
+	settings := &x.Settings
+	if x.Encrypted {
+		settings.Encryption, err = catalog.NewEncryption(ctx, r.Keys, x.Owner, r.NewName, x.Key)
 	}
 	if store.Is(err, store.KindNotFound) { // the key was deleted since
-		settings.Encryption, err = catalog.NewEncryption(ctx, r.Keys, owner.CanonicalID, r.NewName, "")
+		settings.Encryption, err = catalog.NewEncryption(ctx, r.Keys, x.Owner, r.NewName, "")
 	}
 	if err != nil {
 		return nil, err
 	}
 	settings.Tags = append(settings.Tags, catalog.Tag{Key: incompleteTag, Value: string(r.point.ID)})
-	to, fresh, err := r.Files.Create(ctx, r.NewName, owner.CanonicalID, settings)
+	to, fresh, err := r.Files.Create(ctx, r.NewName, x.Owner, settings)
 	if err != nil || fresh {
 		return to, err
 	}
@@ -93,15 +128,7 @@ func (r *restorer) newFilesystem(ctx context.Context, from *catalog.Filesystem) 
 }
 
 // filesystemProtection returns settings with the tags and the policy of the copy.
-func (r *restorer) filesystemProtection(ctx context.Context, from *catalog.Filesystem, old *catalog.Settings, owner string) (*catalog.Settings, error) {
-	latest := old
-	live, err := r.Files.Find(ctx, from.ID())
-	if err == nil {
-		latest, err = live.Settings()
-	}
-	if err != nil && !store.Is(err, store.KindNotFound) {
-		return nil, err
-	}
+func (r *restorer) filesystemProtection(from *catalog.Filesystem, old, latest *catalog.Settings, owner string) catalog.Settings {
 	// A legacy policy denies whatever it does not allow, and no migration reaches the one in a point.
 	d := denials{kind: policy.OfFilesystem, actions: "elasticfilesystem:Client*", failed: old.FormerPolicy+latest.FormerPolicy != ""}
 	d.rename = func(resource string) string {
@@ -115,7 +142,7 @@ func (r *restorer) filesystemProtection(ctx context.Context, from *catalog.Files
 	p, notes := d.result()
 	r.result.Notes = append(r.result.Notes, notes...)
 	tags := slices.DeleteFunc(slices.Clone(latest.Tags), func(t catalog.Tag) bool { return owner != from.Owner || !keepsTag(t.Key) })
-	return &catalog.Settings{Policy: p, Tags: tags}, nil
+	return catalog.Settings{Policy: p, Tags: tags}
 }
 
 func (r *restorer) mount(ctx context.Context, f *catalog.Filesystem, keys *kms.Service, cfg mount.Config) (*mount.FS, error) {

@@ -4,6 +4,9 @@
 // The point's blob ids may still be in use or have tombstones, and its keys are bound to the old
 // resource. So the services read the point as a store of its own, with the keys that it has, and
 // write a copy. Nothing that exists is changed.
+//
+// A restore runs as its caller, who must be allowed to create the copy and to read the original: both as
+// the point has it and as it is now, if it still exists.
 package single
 
 import (
@@ -15,12 +18,15 @@ import (
 	"strconv"
 	"sync"
 
+	"github.com/cairn-storage/cairn/account/caller"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/account/kms/rootkey"
 	"github.com/cairn-storage/cairn/blockapi/control"
+	"github.com/cairn-storage/cairn/blockapi/volumeops"
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/fileops"
 	"github.com/cairn-storage/cairn/node/offsite/archive"
 	"github.com/cairn-storage/cairn/node/offsite/pointstore"
 	"github.com/cairn-storage/cairn/node/offsite/record"
@@ -41,7 +47,9 @@ type Cluster struct {
 	Keys       *kms.Service
 	BucketKeys *sse.Keys
 	Volumes    *control.Service
+	VolumeOps  *volumeops.Service
 	Files      *catalog.Catalog
+	FileOps    *fileops.Service
 	S3         *gateway.Server // nil if the node has no S3 listener
 	Logger     *slog.Logger
 }
@@ -50,6 +58,7 @@ type Cluster struct {
 type restorer struct {
 	*Cluster
 	client.OffsiteRestoreRequest
+	caller     *caller.Caller
 	point      *archive.Point
 	source     *pointstore.Store
 	sourceKeys *kms.Service
@@ -62,8 +71,9 @@ type restorer struct {
 
 // Restore copies a resource. Damaged parts are left out and named in the result. It also returns
 // the damaged objects of the target.
-func (c *Cluster) Restore(ctx context.Context, point *archive.Point, x client.OffsiteRestoreRequest, meter *record.Meter) (*client.OffsiteRestored, []*archive.Damage, error) {
-	r := &restorer{Cluster: c, OffsiteRestoreRequest: x, point: point, meter: meter, objects: map[string]*archive.Damage{}}
+func (c *Cluster) Restore(by *caller.Caller, point *archive.Point, x client.OffsiteRestoreRequest, meter *record.Meter) (*client.OffsiteRestored, []*archive.Damage, error) {
+	ctx := by.Context()
+	r := &restorer{Cluster: c, OffsiteRestoreRequest: x, caller: by, point: point, meter: meter, objects: map[string]*archive.Damage{}}
 	run := map[string]func(context.Context) error{"bucket": r.bucket, "volume": r.volume, "filesystem": r.filesystem}[x.Kind]
 	if run == nil || x.Name == "" || x.NewName == "" {
 		return nil, nil, store.Errorf(store.KindInvalid, "restore", "give a name, a new name, and bucket, volume or filesystem as the kind")
@@ -94,6 +104,9 @@ func (r *restorer) owner(ctx context.Context, original string) (iam.Account, err
 	r.result.Account = account.Name
 	return account, err
 }
+
+// proceed ends the authorization, and returns the context in which to copy.
+func (r *restorer) proceed() (context.Context, error) { return r.caller.Context(), r.caller.Proceed() }
 
 func (r *restorer) copied(bytes int64) { r.meter.Add(1, bytes) }
 

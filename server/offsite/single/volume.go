@@ -10,6 +10,7 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/catalog"
 	"github.com/cairn-storage/cairn/blockapi/control"
 	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/blockapi/permit"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -63,36 +64,50 @@ func (r *restorer) copyVolume(ctx context.Context, from *control.Service, v *con
 	if err != nil {
 		return err
 	}
+	originals := []permit.Resource{permit.Volume(r.Region, v)}
 	live, err := r.Volumes.Volume(ctx, control.Operator, v.ID)
 	if err == nil {
 		v.Tags = live.Tags
+		originals = append(originals, permit.Volume(r.Region, live))
 	} else if !store.Is(err, store.KindNotFound) {
 		return err
 	}
 	if chosen != nil {
-		v.Tags, err = r.withTagsOf(ctx, chosen, v.Tags)
-		if err != nil {
+		latest, err := r.Volumes.Snapshot(ctx, control.Operator, chosen.ID)
+		if store.Is(err, store.KindNotFound) {
+			latest = chosen
+		} else if err != nil {
 			return err
 		}
+		v.Tags = r.withTagsOf(latest, v.Tags)
+		originals = []permit.Resource{permit.Snapshot(r.Region, chosen), permit.Snapshot(r.Region, latest)}
 	}
 	v.Tags = slices.DeleteFunc(v.Tags, func(t machine.Tag) bool { return owner.CanonicalID != v.User || !keepsTag(t.Key) })
 	if len(v.Tags) > machine.MaxTags {
 		v.Tags = v.Tags[:machine.MaxTags]
 		r.result.Notes = append(r.result.Notes, "the copy has the volume's tags, but no room for all of the snapshot's")
 	}
+	plan := &control.Plan{Attributes: machine.Attributes{User: owner.CanonicalID, Spec: v.Spec, Tags: v.Tags}, Encrypted: v.Encryption.On()}
+	if err := r.VolumeOps.AuthorizeRestore(r.caller, originals, plan); err != nil {
+		return err
+	}
+	ctx, err = r.proceed()
+	if err != nil {
+		return err
+	}
 	r.meter.Begin("copying chunks", 0)
 	x := control.Restore{From: from, To: r.Volumes, Volume: v, Snapshot: snapshot, Name: r.NewName, Owner: owner.CanonicalID, Copied: r.copied, Damaged: r.damaged}
-	return x.Run(ctx)
+	if err := x.Run(ctx); err != nil {
+		return err
+	}
+	if created, err := r.Volumes.Resolve(ctx, owner.CanonicalID, r.NewName); err == nil {
+		r.caller.Touch(permit.Volume(r.Region, created).ARN, created.User)
+	}
+	return nil
 }
 
 // withTagsOf adds a snapshot's latest tags to those of its volume.
-func (r *restorer) withTagsOf(ctx context.Context, x *control.Snapshot, tags []machine.Tag) ([]machine.Tag, error) {
-	live, err := r.Volumes.Snapshot(ctx, control.Operator, x.ID)
-	if err == nil {
-		x = live
-	} else if !store.Is(err, store.KindNotFound) {
-		return nil, err
-	}
+func (r *restorer) withTagsOf(x *control.Snapshot, tags []machine.Tag) []machine.Tag {
 	for _, tag := range x.Tags {
 		switch i := slices.IndexFunc(tags, func(t machine.Tag) bool { return t.Key == tag.Key }); {
 		case tag.Key == catalog.NameTag:
@@ -102,7 +117,7 @@ func (r *restorer) withTagsOf(ctx context.Context, x *control.Snapshot, tags []m
 			r.result.Notes = append(r.result.Notes, fmt.Sprintf("tag %q has the volume's value %q, not the snapshot's %q", tag.Key, tags[i].Value, tag.Value))
 		}
 	}
-	return tags, nil
+	return tags
 }
 
 // specFor returns a volume's spec with the size of its snapshot, unless its type or its IOPS need more.
