@@ -12,9 +12,10 @@
 // anything; chain.go does that for several calls, and bulk.go for many objects. commands.go points
 // every command that a page shows at this cluster.
 //
-// Each route says who is offered it (offers.go), and rendering leaves out the other links. For that
-// and for checks, permissions.go foresees IAM's decisions, and [backend.Inspector] quotas and other
-// obstacles. They can only refuse, never permit.
+// Each route says who is offered it (offers.go), and rendering leaves out the other links. For that the
+// console makes a dry run of the route's own call. S3, IAM and KMS have none, so it asks their decision
+// (permissions.go), and [backend.Inspector] for quotas and other obstacles. All that can only refuse,
+// never permit.
 //
 // browser.go is the file browser of buckets and filesystems. A request opens a filesystem as a mount
 // of the user's, and closes it before it ends.

@@ -78,6 +78,11 @@ func changeFilesystem(v *visit) (*action, error) {
 	})
 }
 
+// mayLimit keeps the form of limits to administrators. Its call admits tenants too, for their restores.
+func (v *visit) mayLimit() error {
+	return failure(v.who.AdminAccess(v.origin(), iam.ActionAdminister, iam.ActionProvision))
+}
+
 func limitDirectory(v *visit) (*action, error) {
 	dir := path.Join("/", v.query("path"))
 	now, err := v.Admin.PathUsage(v.ctx, v.part("fs"), dir)
@@ -92,7 +97,7 @@ func limitDirectory(v *visit) (*action, error) {
 			update := client.FileLimitsUpdate{Path: dir, MaxBytes: new(uint64(in.size("bytes"))), MaxInodes: new(uint64(in.count("inodes")))}
 			return step{
 				command: sh("cairn fs limit", f.Name+":"+dir, "--data", cmp.Or(exactSize(in.size("bytes")), "0"), "--inodes", *update.MaxInodes),
-				check:   func() error { return failure(v.who.AdminAccess(v.origin(), iam.ActionAdminister, iam.ActionProvision)) }, // its route admits tenants
+				check:   v.mayLimit,
 				done:    "Saved the limit.", run: func() error { return v.Admin.UpdateFileLimits(v.ctx, f.ID, update) },
 			}
 		}}

@@ -52,7 +52,7 @@ func (v *visit) filesystem() (*client.Filesystem, error) {
 	}
 	v.filesystemName = f.Name
 	if cmp.Or(f.Account, v.who.DisplayName) != v.who.DisplayName { // operators manage it, but its files are the tenant's
-		v.decided.Store("ClientMount "+v.part("fs"), v.who.Root())
+		v.offers.Store("ClientMount "+v.part("fs"), v.who.Root())
 	}
 	return f, nil
 }

@@ -2,11 +2,14 @@ package console
 
 import (
 	"cmp"
+	"context"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
 
+	"github.com/cairn-storage/cairn/account/caller"
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/server/console/ui"
 )
 
@@ -33,7 +36,7 @@ func (v *visit) Offers(address string) bool {
 	case route.Operator && !v.operator:
 		return false
 	case route.offer == nil:
-		return !route.Operator || v.administrator || !slices.Contains(route.Methods, http.MethodPost)
+		return true
 	}
 	t := target{map[string]string{}, u.Query()}
 	wildcards := strings.Split(pattern, "/")
@@ -42,7 +45,12 @@ func (v *visit) Offers(address string) bool {
 			t.parts[strings.Trim(wildcards[i], "{}")] = value
 		}
 	}
-	return route.offer(v, t)
+	offered, known := v.offers.Load(address)
+	if !known {
+		offered = route.offer(v, t)
+		v.offers.Store(address, offered)
+	}
+	return offered.(bool)
 }
 
 // offered returns the links that the user can use.
@@ -58,9 +66,12 @@ func (r Route) to(users ...offer) Route {
 	return r
 }
 
-func everyone(*visit, target) bool           { return true }
-func operators(v *visit, _ target) bool      { return v.operator }
-func administrators(v *visit, _ target) bool { return v.administrator }
+func operators(v *visit, _ target) bool { return v.operator }
+
+// tenants is for the way that a page takes if the admin API is not open to its user.
+func tenants(o offer) offer {
+	return func(v *visit, t target) bool { return !v.operator && o(v, t) }
+}
 
 // each returns the offer to those who pass a test for all the actions.
 func each(actions []string, test func(v *visit, t target, action string) bool) offer {
@@ -76,10 +87,43 @@ func holders(actions ...string) offer {
 	})
 }
 
-// adminOr is for an action that administrators perform through the admin API, where Cairn's own
-// actions imply it.
-func adminOr(action string) offer {
-	return func(v *visit, _ target) bool { return v.administrator && !v.barred(action) || v.could(action) }
+// asks is offered to those whom a dry run of the route's own call does not refuse.
+func asks(call func(ctx context.Context, v *visit, t target) error) offer {
+	return func(v *visit, t target) bool {
+		return statusOf(call(caller.WithDryRun(v.ctx, true), v, t)) != http.StatusForbidden
+	}
+}
+
+// asksAdmin is [asks] for a call of the admin API without arguments.
+func asksAdmin[R any](call func(*client.Client, context.Context) (R, error)) offer {
+	return asks(func(ctx context.Context, v *visit, _ target) error { return failure(call(v.Admin, ctx)) })
+}
+
+// asksWith is [asksAdmin] with an argument that the decision does not depend on.
+func asksWith[A, R any](call func(*client.Client, context.Context, A) (R, error), argument A) offer {
+	return asks(func(ctx context.Context, v *visit, _ target) error { return failure(call(v.Admin, ctx, argument)) })
+}
+
+// asksOn is [asksAdmin] with a wildcard of the route as its argument.
+func asksOn[R any](part string, call func(*client.Client, context.Context, string) (R, error)) offer {
+	return asks(func(ctx context.Context, v *visit, t target) error { return failure(call(v.Admin, ctx, t.parts[part])) })
+}
+
+// asksOnWith is [asksOn] with a further argument.
+func asksOnWith[A, R any](part string, call func(*client.Client, context.Context, string, A) (R, error), argument A) offer {
+	return asks(func(ctx context.Context, v *visit, t target) error {
+		return failure(call(v.Admin, ctx, t.parts[part], argument))
+	})
+}
+
+// formKeys are the condition keys that the forms of volumes and filesystems set.
+var formKeys = []string{
+	"ec2:volumesize", "ec2:volumetype", "ec2:volumeiops", "ec2:encrypted", "ec2:availabilityzone", efs + "encrypted", "aws:requesttag", "aws:tagkeys",
+}
+
+// byInput is offered to those for whom an action depends on what they enter, which a dry run cannot know.
+func byInput(action string) offer {
+	return func(v *visit, _ target) bool { return v.tests(action, formKeys...) && v.could(action) }
 }
 
 func onBucket(actions ...string) offer {
@@ -116,13 +160,17 @@ func onFiles(actions ...string) offer {
 	return each(actions, func(v *visit, t target, action string) bool {
 		id := t.parts["fs"]
 		key := action + " " + id
-		allowed, known := v.decided.Load(key)
+		allowed, known := v.offers.Load(key)
 		if !known {
 			allowed = v.may(efs+action, "arn:aws:elasticfilesystem:"+v.console.cfg.Region+":"+v.who.AccountID()+":file-system/"+id)
-			v.decided.Store(key, allowed)
+			v.offers.Store(key, allowed)
 		}
 		return allowed.(bool)
 	})
+}
+
+func keyCreators(v *visit, _ target) bool {
+	return v.may("kms:CreateKey", "*") && v.could("kms:CreateAlias")
 }
 
 func keyManagers(v *visit, t target) bool {

@@ -92,91 +92,17 @@ func (o object) surely(action string) bool {
 	return x != nil && x.Allowed
 }
 
-// statements returns those with an effect that cover an action.
-func statements(policies []iam.Source, effect policy.Decision, action string) (found []policy.Outline) {
+// statements returns those that cover an action.
+func statements(action string, layers ...[]iam.Source) (found []policy.Outline) {
 	covers := func(pattern string) bool { return policy.Match(strings.ToLower(pattern), strings.ToLower(action)) }
-	for _, source := range policies {
+	for _, source := range slices.Concat(layers...) {
 		for _, s := range source.Policy.Outlines() {
-			if s.Effect == effect && slices.ContainsFunc(s.Actions, covers) != s.NotAction {
+			if slices.ContainsFunc(s.Actions, covers) != s.NotAction {
 				found = append(found, s)
 			}
 		}
 	}
 	return found
-}
-
-// outlook returns what the user's own policies say about an action, for the console's calls now. Each
-// layer of allowed must allow it.
-func (v *visit) outlook(action string) (allowed [][]policy.Scope, denied []policy.Scope) {
-	p := cmp.Or(v.who.Principal, &iam.Principal{})
-	keys := v.who.Keys(&iam.Request{Origin: v.origin()})
-	varies := func(key string) bool { return variesBetweenCalls(action, key) }
-	for _, layer := range [][]iam.Source{p.Policies, p.Boundary, p.SessionPolicies} {
-		var scopes []policy.Scope
-		for _, source := range layer {
-			allows, denies := source.Policy.Foresee(action, keys, varies)
-			scopes = append(scopes, allows...)
-			denied = append(denied, denies...)
-		}
-		if layer != nil {
-			allowed = append(allowed, scopes)
-		}
-	}
-	return allowed, denied
-}
-
-// signingKeys are the condition keys of S3 that a request has without asking for anything.
-var signingKeys = []string{"s3:resourceaccount", "s3:tlsversion", "s3:authtype", "s3:signatureversion", "s3:signatureage", "s3:x-amz-content-sha256"}
-
-// variesBetweenCalls reports whether the user and the connection leave a condition key open.
-func variesBetweenCalls(action, key string) bool {
-	if action == "s3:CreateBucket" { // the form sends no tags, ACL or location
-		return slices.Contains(signingKeys, key)
-	}
-	family, _, _ := strings.Cut(key, "/")
-	return !iam.GlobalKey(key) || slices.Contains([]string{"aws:resourceaccount", "aws:resourcetag", "aws:requesttag", "aws:tagkeys"}, family)
-}
-
-// could reports whether the user's own policies allow an action on anything. It needs no quorum.
-func (v *visit) could(action string) bool {
-	p := v.who.Principal
-	if p == nil {
-		return true
-	}
-	allowed, denied := v.outlook(action)
-	if p.Policies == nil && p.Issuer != nil || slices.ContainsFunc(denied, isEverything) {
-		return false
-	}
-	if _, named := namedKinds[action]; named {
-		return v.couldName(action, allowed, denied)
-	}
-	applies := func(s policy.Scope) bool {
-		return s.NotResource || slices.ContainsFunc(s.Resources, func(resource string) bool {
-			return appliesTo(action, resource) && admitsNewID(action, resource)
-		})
-	}
-	return !slices.ContainsFunc(allowed, func(layer []policy.Scope) bool { return !slices.ContainsFunc(layer, applies) })
-}
-
-// barred reports whether the user's own policies deny an action on everything.
-func (v *visit) barred(action string) bool {
-	_, denied := v.outlook(action)
-	return slices.ContainsFunc(denied, isEverything)
-}
-
-func isEverything(s policy.Scope) bool { return !s.NotResource && slices.Contains(s.Resources, "*") }
-
-// appliesTo reports whether an action can be about a resource that matches a pattern.
-func appliesTo(action, resource string) bool {
-	service, _, _ := strings.Cut(action, ":")
-	arn := strings.SplitN(resource, ":", 6)
-	switch {
-	case len(arn) < 6, service == "backup": // its actions are about filesystems
-		return true
-	case action == "s3:ListAllMyBuckets":
-		return policy.Match(resource, bucketARN("*"))
-	}
-	return policy.Match(arn[2], service)
 }
 
 var policyVariable = regexp.MustCompile(`\$\{[^}]+\}`)
@@ -197,7 +123,10 @@ func (v *visit) substitute(text string) string {
 // action in a bucket.
 func (v *visit) namedKeys(bucket, action string) (patterns []string) {
 	p := cmp.Or(v.who.Principal, &iam.Principal{})
-	for _, s := range statements(slices.Concat(p.Policies, p.SessionPolicies), policy.Allow, action) {
+	for _, s := range statements(action, p.Policies, p.SessionPolicies) {
+		if s.Effect != policy.Allow {
+			continue
+		}
 		for _, resource := range s.Resources {
 			name, key, ok := strings.Cut(v.substitute(resource), "/")
 			if ok && policy.Match(name, bucketARN(bucket)) {

@@ -1,6 +1,11 @@
 package console
 
-import "net/http"
+import (
+	"net/http"
+	"time"
+
+	"github.com/cairn-storage/cairn/client"
+)
 
 // Route is a URL for users who have signed in.
 type Route struct {
@@ -11,7 +16,7 @@ type Route struct {
 	Operator bool
 
 	serve func(*visit) error
-	offer offer // nil: operators see the links of a screen, and administrators those of a form
+	offer offer // nil: all see its links; of an Operator route, all operators
 }
 
 // Routes returns every route behind the sign-in.
@@ -19,42 +24,42 @@ func Routes() []Route {
 	cluster := []Route{
 		screen("/nodes/{node}", showNode),
 		screen("/what-if", showWhatIf),
-		form("/what-if/kill", killNodes),
-		form("/what-if/start", startNodes),
+		form("/what-if/kill", killNodes).to(asksWith((*client.Client).KillNode, "any")),
+		form("/what-if/start", startNodes).to(asksWith((*client.Client).StartNode, "any")),
 
-		screen("/buckets/{bucket}/lifecycle/preview", previewLifecycle),
-		form("/buckets/{bucket}/lifecycle/run", runLifecycle),
+		screen("/buckets/{bucket}/lifecycle/preview", previewLifecycle).to(asksOnWith("bucket", (*client.Client).PreviewLifecycle, client.LifecyclePreviewRequest{})),
+		form("/buckets/{bucket}/lifecycle/run", runLifecycle).to(asksOn("bucket", (*client.Client).RunLifecycle)),
 
-		form("/new/schedule", createSchedule),
-		form("/schedules/delete", deleteSchedule),
-		form("/filesystems/{fs}/settings", changeFilesystem),
-		form("/filesystems/{fs}/limit", limitDirectory),
+		form("/new/schedule", createSchedule).to(schedulers),
+		form("/schedules/delete", deleteSchedule).to(schedulers),
+		form("/filesystems/{fs}/settings", changeFilesystem).to(filesystemChangers, backupChangers),
+		form("/filesystems/{fs}/limit", limitDirectory).to(limitChangers),
 
 		screen("/accounts", listAccounts),
-		form("/new/account", createAccount),
-		screen("/accounts/{account}", showAccount),
-		form("/accounts/{account}/quota", changeQuota),
-		form("/accounts/{account}/keys/new", createRootKey),
-		form("/accounts/{account}/keys/delete", deleteRootKey),
-		form("/accounts/{account}/delete", deleteAccount),
+		form("/new/account", createAccount).to(asksWith((*client.Client).CreateAccount, "any")),
+		screen("/accounts/{account}", showAccount).to(asksOn("account", (*client.Client).GetQuota)),
+		form("/accounts/{account}/quota", changeQuota).to(asksOnWith("account", (*client.Client).UpdateQuota, client.QuotaUpdate{})),
+		form("/accounts/{account}/keys/new", createRootKey).to(asksOn("account", (*client.Client).CreateAccessKey)),
+		form("/accounts/{account}/keys/delete", deleteRootKey).to(rootKeyDeleters),
+		form("/accounts/{account}/delete", deleteAccount).to(accountDeleters),
 
 		screen("/operations", showPlan),
-		form("/operations/apply", applyPlan),
-		form("/operations/join", createJoinToken),
+		form("/operations/apply", applyPlan).to(asksWith((*client.Client).Apply, client.TopologyChange{})),
+		form("/operations/join", createJoinToken).to(asksWith((*client.Client).CreateJoinToken, time.Hour)),
 		screen("/operations/repair", showRepair),
-		form("/operations/scrub", setScrubSpeed),
-		screen("/operations/jobs", showJobs).to(administrators),
+		form("/operations/scrub", setScrubSpeed).to(asksWith((*client.Client).SetScrubSpeed, client.ScrubSpeedRequest{})),
+		screen("/operations/jobs", showJobs).to(asksAdmin((*client.Client).BackgroundJobs)),
 		screen("/operations/metadata", showMetadata),
-		form("/operations/metadata/split", splitRange),
-		form("/operations/metadata/move", moveRange),
+		form("/operations/metadata/split", splitRange).to(rangeChangers),
+		form("/operations/metadata/move", moveRange).to(rangeChangers),
 		screen("/operations/upgrade", showUpgrade),
-		form("/operations/upgrade/finalize", finalizeUpgrade),
+		form("/operations/upgrade/finalize", finalizeUpgrade).to(asksAdmin((*client.Client).FinalizeUpgrade)),
 		screen("/operations/backups", showBackups),
-		screen("/operations/points", listPoints).to(administrators),
-		screen("/operations/points/{point}", showPoint).to(administrators),
-		form("/operations/points/{point}/restore", restoreFromPoint),
-		screen("/operations/restores", listRestores).to(administrators),
-		screen("/trace", showTrace).to(administrators),
+		screen("/operations/points", listPoints).to(pointReaders),
+		screen("/operations/points/{point}", showPoint).to(pointReaders),
+		form("/operations/points/{point}/restore", restoreFromPoint).to(pointRestorers),
+		screen("/operations/restores", listRestores).to(pointRestorers),
+		screen("/trace", showTrace).to(asksWith((*client.Client).Trace, client.TraceQuery{})),
 	}
 	for i := range cluster {
 		cluster[i].Operator = true
@@ -62,7 +67,7 @@ func Routes() []Route {
 	return append(cluster,
 		screen("/{$}", showOverview).to(operators),
 
-		screen("/buckets", listBuckets).to(everyone),
+		screen("/buckets", listBuckets),
 		form("/new/bucket", createBucket).to(holders("s3:CreateBucket")),
 		screen("/buckets/{bucket}", listObjects).to(listers),
 		form("/buckets/{bucket}/delete", deleteBucket).to(onBucket("DeleteBucket")),
@@ -84,8 +89,8 @@ func Routes() []Route {
 		form("/buckets/{bucket}/selection/copy", onSelection(copyObjects)).to(copiers),
 		form("/buckets/{bucket}/selection/move", onSelection(moveObjects)).to(onObjects("GetObject", "DeleteObject")),
 		form("/buckets/{bucket}/selection/rename", onSelection(renameObjects)).to(onObjects("GetObject", "PutObject", "DeleteObject")).unlessExposed(),
-		screen("/buckets/{bucket}/usage", showBucketUsage).to(operators, onBucket("ListBucket")).unlessExposed(),
-		form("/buckets/{bucket}/replication/retry", retryReplication).to(administrators, onBucket("PutReplicationConfiguration")),
+		screen("/buckets/{bucket}/usage", showBucketUsage).to(asksOn("bucket", (*client.Client).BucketSize)).unlessExposed(),
+		form("/buckets/{bucket}/replication/retry", retryReplication).to(asksOnWith("bucket", (*client.Client).RetryReplication, "")),
 		screen("/buckets/{bucket}/settings", showBucketSettings).to(settingsReaders, onBucket("DeleteBucket")),
 		form("/buckets/{bucket}/versioning", setVersioning).to(onBucket("PutBucketVersioning")),
 		form("/buckets/{bucket}/public-access", blockPublicAccess).to(onBucket("PutBucketPublicAccessBlock")),
@@ -97,31 +102,31 @@ func Routes() []Route {
 		form("/buckets/{bucket}/events/new", addEventRule).to(onBucket("PutBucketNotification")),
 		form("/buckets/{bucket}/events/delete", deleteEventRule).to(onBucket("PutBucketNotification")),
 
-		screen("/volumes", listVolumes).to(operators, holders("ec2:DescribeVolumes")),
-		form("/new/volume", createVolume).to(adminOr("ec2:CreateVolume")),
-		screen("/volumes/{volume}", showVolume).to(operators, holders("ec2:DescribeVolumes")),
-		form("/volumes/{volume}/resize", resizeVolume).to(adminOr("ec2:ModifyVolume")),
-		form("/volumes/{volume}/snapshot", snapshotVolume).to(adminOr("ec2:CreateSnapshot")),
-		form("/volumes/{volume}/clone", cloneVolume).to(adminOr("ec2:CopyVolumes")),
-		form("/volumes/{volume}/delete", deleteVolume).to(adminOr("ec2:DeleteVolume")),
-		form("/volumes/{volume}/undelete", undeleteVolume).to(adminOr("ec2:RestoreVolumeFromRecycleBin")),
-		form("/snapshots/{snapshot}/restore", restoreSnapshot).to(adminOr("ec2:CreateVolume")),
-		form("/snapshots/{snapshot}/delete", deleteSnapshot).to(adminOr("ec2:DeleteSnapshot")),
+		screen("/volumes", listVolumes).to(volumeListers),
+		form("/new/volume", createVolume).to(volumeCreators, byInput("ec2:CreateVolume")),
+		screen("/volumes/{volume}", showVolume).to(volumeListers),
+		form("/volumes/{volume}/resize", resizeVolume).to(volumeResizers),
+		form("/volumes/{volume}/snapshot", snapshotVolume).to(volumeSnapshotters, byInput("ec2:CreateSnapshot")),
+		form("/volumes/{volume}/clone", cloneVolume).to(volumeCopiers, byInput("ec2:CopyVolumes")),
+		form("/volumes/{volume}/delete", deleteVolume).to(volumeDeleters),
+		form("/volumes/{volume}/undelete", undeleteVolume).to(volumeRestorers),
+		form("/snapshots/{snapshot}/restore", restoreSnapshot).to(volumeCopiers, byInput("ec2:CreateVolume")),
+		form("/snapshots/{snapshot}/delete", deleteSnapshot).to(snapshotDeleters),
 
-		screen("/filesystems", listFilesystems).to(operators, holders(efs+"DescribeFileSystems")),
-		form("/new/filesystem", createFilesystem).to(adminOr(efs+"CreateFileSystem")),
-		screen("/filesystems/{fs}", showFilesystem).to(operators, holders(efs+"DescribeFileSystems")),
-		form("/filesystems/{fs}/delete", deleteFilesystem).to(adminOr(efs+"DeleteFileSystem")),
-		screen("/filesystems/{fs}/usage", showDirectories).to(operators, onFiles("ClientMount", "ClientRootAccess")),
-		screen("/filesystems/{fs}/snapshots", showFilesystemSnapshots).to(operators, onFiles("DescribeFileSystems")),
-		form("/filesystems/{fs}/snapshots/new", snapshotFilesystem).to(administrators, onFiles("Backup")),
-		form("/filesystems/{fs}/snapshots/delete", deleteFilesystemSnapshot).to(adminOr("backup:DeleteRecoveryPoint")),
-		screen("/filesystems/{fs}/trash", showTrash).to(operators, onFiles("ClientMount", "ClientRootAccess")),
-		form("/filesystems/{fs}/trash/restore", restoreFile).to(administrators, onFiles("Restore", "ClientWrite")),
-		form("/filesystems/{fs}/trash/empty", emptyTrash).to(administrators, onFiles("ClientWrite", "ClientRootAccess", "UpdateFileSystem")),
-		screen("/filesystems/{fs}/nfs", showNFS).to(operators, onFiles("DescribeFileSystemPolicy")),
-		form("/filesystems/{fs}/nfs/allow", allowNFS).to(administrators, onFiles("PutFileSystemPolicy", "UpdateFileSystem")),
-		form("/filesystems/{fs}/nfs/revoke", revokeNFS).to(administrators, onFiles("PutFileSystemPolicy", "UpdateFileSystem")),
+		screen("/filesystems", listFilesystems).to(filesystemListers),
+		form("/new/filesystem", createFilesystem).to(filesystemCreators, byInput(efs+"CreateFileSystem")),
+		screen("/filesystems/{fs}", showFilesystem).to(asksOn("fs", (*client.Client).GetFilesystem), onFiles("DescribeFileSystems")),
+		form("/filesystems/{fs}/delete", deleteFilesystem).to(filesystemDeleters),
+		screen("/filesystems/{fs}/usage", showDirectories).to(asksOnWith("fs", (*client.Client).ListDirectoryUsage, "/")),
+		screen("/filesystems/{fs}/snapshots", showFilesystemSnapshots).to(asksOn("fs", (*client.Client).ListFilesystemSnapshots)),
+		form("/filesystems/{fs}/snapshots/new", snapshotFilesystem).to(asksOnWith("fs", (*client.Client).CreateFilesystemSnapshot, client.CreateFilesystemSnapshotRequest{})),
+		form("/filesystems/{fs}/snapshots/delete", deleteFilesystemSnapshot).to(fileSnapshotDeleters),
+		screen("/filesystems/{fs}/trash", showTrash).to(asksOn("fs", (*client.Client).ListTrash)),
+		form("/filesystems/{fs}/trash/restore", restoreFile).to(asksOnWith("fs", (*client.Client).RestoreFile, client.RestoreFileRequest{})),
+		form("/filesystems/{fs}/trash/empty", emptyTrash).to(trashEmptiers),
+		screen("/filesystems/{fs}/nfs", showNFS).to(asksOn("fs", (*client.Client).GetNFSExport)),
+		form("/filesystems/{fs}/nfs/allow", allowNFS).to(exporters),
+		form("/filesystems/{fs}/nfs/revoke", revokeNFS).to(exportChangers),
 		screen("/filesystems/{fs}/files", listFiles).to(onFiles("ClientMount")),
 		screen("/filesystems/{fs}/files/file", showFile).to(onFiles("ClientMount")),
 		Route{Methods: []string{http.MethodGet}, Path: "/filesystems/{fs}/files/download", serve: downloadFile}.to(onFiles("ClientMount")),
@@ -134,7 +139,7 @@ func Routes() []Route {
 		form("/filesystems/{fs}/files/selection/rename", onSelection(renameFile)).to(onFiles("ClientWrite")),
 		form("/filesystems/{fs}/files/selection/restore", onSelection(restoreFromSnapshot)).to(onFiles("Restore", "ClientWrite", "ClientRootAccess")),
 
-		screen("/usage", showOwnUsage).to(holders("s3:ListAllMyBuckets", "ec2:DescribeVolumes", efs+"DescribeFileSystems")),
+		screen("/usage", showOwnUsage).to(usageReaders),
 
 		screen("/access/{kind}", listPrincipals).to(holders("iam:List%s")),
 		form("/new/user", createUser).to(holders("iam:CreateUser")),
@@ -157,13 +162,13 @@ func Routes() []Route {
 		screen("/policies/policy", showPolicy).to(holders("iam:GetPolicy", "iam:GetPolicyVersion")),
 		form("/policies/policy/edit", editPolicy).to(holders("iam:CreatePolicyVersion")),
 		form("/policies/policy/delete", deletePolicy).to(holders("iam:DeletePolicy")),
-		screen("/explain", explainAccess).to(everyone),
-		screen("/public", showPublic).to(operators, holders("s3:ListAllMyBuckets", "s3:GetBucketPolicyStatus")),
+		screen("/explain", explainAccess),
+		screen("/public", showPublic).to(analysts, tenants(holders("s3:ListAllMyBuckets", "s3:GetBucketPolicyStatus"))),
 		screen("/kms", listKMSKeys).to(holders("kms:ListKeys", "kms:ListAliases")),
-		form("/new/kms-key", createKMSKey).to(holders("kms:CreateKey", "kms:CreateAlias")),
+		form("/new/kms-key", createKMSKey).to(keyCreators),
 		form("/kms/{key}/{change}", changeKMSKey).to(keyManagers),
 
 		screen("/alarms", listAlarms).to(holders("cloudwatch:DescribeAlarms")),
-		screen("/audit", searchAudit).to(operators, holders("cloudtrail:LookupEvents")),
+		screen("/audit", searchAudit).to(asksWith((*client.Client).SearchAudit, client.AuditQuery{}), tenants(holders("cloudtrail:LookupEvents"))),
 	)
 }

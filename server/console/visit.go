@@ -38,7 +38,7 @@ type visit struct {
 	// choose what to show and which API to call, and permit nothing.
 	operator, administrator bool
 
-	decided        sync.Map       // see onFiles
+	offers         sync.Map       // what was decided: by address, and see onFiles
 	filesystemName string         // set by visit.filesystem
 	mounted        *backend.Mount // set by visit.mount
 }

@@ -20,6 +20,9 @@ func nameTag(resource, name string) []string {
 
 func (v *visit) volumeCreation(req client.CreateVolumeRequest) step {
 	ec2 := "zone=$(aws ec2 describe-availability-zones --query 'AvailabilityZones[0].ZoneName' --output text) &&\n"
+	if req.Zone != "" {
+		ec2 = "zone=" + quote(req.Zone) + " &&\n"
+	}
 	ec2 += sh(`aws ec2 create-volume --availability-zone "$zone"`, flag("--size", req.SizeGiB), flag("--volume-type", req.Type), flag("--iops", req.IOPS),
 		flag("--snapshot-id", req.From), flag("--encrypted", req.Encrypted), flag("--kms-key-id", req.Key), nameTag("volume", req.Name))
 	if strings.HasPrefix(req.From, "vol-") {
@@ -32,7 +35,7 @@ func (v *visit) volumeCreation(req client.CreateVolumeRequest) step {
 	var created *client.Volume
 	return step{
 		command: v.either(sh("cairn volume create", req.Name, flag("--size", when(req.SizeGiB > 0, fmt.Sprint(req.SizeGiB, "GiB"))), flag("--type", req.Type),
-			flag("--iops", req.IOPS), flag("--from", req.From), flag("--encrypted", req.Encrypted), flag("--key", req.Key), tags), ec2),
+			flag("--iops", req.IOPS), flag("--zone", req.Zone), flag("--from", req.From), flag("--encrypted", req.Encrypted), flag("--key", req.Key), tags), ec2),
 		done: "Created the volume " + req.Name + ".", next: func() string { return under("/volumes", created.ID) },
 		run: func() (err error) {
 			created, err = v.volumes(v.administrator).CreateVolume(v.ctx, req)
@@ -51,13 +54,16 @@ func createVolume(v *visit) (*action, error) {
 		toggle("encrypted", "Encrypt", "", false),
 		line("key", "KMS key", "An alias or ID. Leave it empty for the default key."),
 	}
+	if v.tests("ec2:CreateVolume", "ec2:availabilityzone") {
+		fields = append(fields, line("zone", "Zone", "Your policies limit the zones. The data spans all of them anyway."))
+	}
 	if v.administrator {
 		fields = append(fields, line("tag", "Tag", "As key=value. Snapshot schedules select volumes by their tags."))
 	}
 	return &action{title: "Create a volume", back: toVolumes, fields: fields, plan: func(in *input) step {
 		key, value, _ := strings.Cut(in.text("tag"), "=")
 		return v.volumeCreation(client.CreateVolumeRequest{
-			Name: in.required("name"), SizeGiB: in.gib("size"), Type: in.text("type"), IOPS: uint32(in.small("iops")),
+			Name: in.required("name"), SizeGiB: in.gib("size"), Type: in.text("type"), Zone: in.text("zone"), IOPS: uint32(in.small("iops")),
 			Encrypted: in.on("encrypted") || in.text("key") != "", Key: in.text("key"), Tags: when(key != "", map[string]string{strings.TrimSpace(key): strings.TrimSpace(value)}),
 		})
 	}}, nil

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"sync"
 
+	"github.com/cairn-storage/cairn/account/caller"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/internal/forwarded"
 	"github.com/cairn-storage/cairn/internal/loopback"
@@ -75,6 +76,7 @@ func (t transport) RoundTrip(out *http.Request) (*http.Response, error) {
 	ctx, cancel := context.WithCancel(forwarded.Inherit(life, t.browser))
 	ctx = iam.InheritLoginCheck(ctx, t.browser.Context())
 	ctx = s3api.WithSafeguards(ctx, s3api.SafeguardsOf(out.Context()))
+	ctx = caller.WithDryRun(ctx, caller.IsDryRun(out.Context()))
 	unlink := context.AfterFunc(out.Context(), cancel)
 	in := out.Clone(ctx)
 	in.Host, in.RequestURI, in.RemoteAddr, in.TLS = out.URL.Host, out.URL.RequestURI(), t.browser.RemoteAddr, t.browser.TLS

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cairn-storage/cairn/account/caller"
 	"github.com/cairn-storage/cairn/client"
 )
 
@@ -153,7 +154,7 @@ func number(n uint32) string {
 	return fmt.Sprint(n)
 }
 
-// CreateVolume implements [Volumes]. Volumes are not zonal, so it names the first zone.
+// CreateVolume implements [Volumes]. Volumes are not zonal, so by default it names the first zone.
 func (e EC2Volumes) CreateVolume(ctx context.Context, req client.CreateVolumeRequest) (*client.Volume, error) {
 	params := named(Params{"Size": number(req.SizeGiB), "VolumeType": req.Type, "Iops": number(req.IOPS)}, "volume", req.Name)
 	if strings.HasPrefix(req.From, "vol-") {
@@ -164,11 +165,14 @@ func (e EC2Volumes) CreateVolume(ctx context.Context, req client.CreateVolumeReq
 		err := e.c.Query(ctx, EC2, "CopyVolumes", params, &copied)
 		return new(copied.Volume.volume()), err
 	}
-	zone, err := e.Zone(ctx)
+	var err error
+	if req.Zone == "" {
+		req.Zone, err = e.Zone(caller.WithDryRun(ctx, false))
+	}
 	if err != nil {
 		return nil, err
 	}
-	params["AvailabilityZone"], params["SnapshotId"] = zone, req.From
+	params["AvailabilityZone"], params["SnapshotId"] = req.Zone, req.From
 	if req.Encrypted {
 		params["Encrypted"], params["KmsKeyId"] = "true", req.Key
 	}
