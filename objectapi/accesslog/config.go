@@ -89,6 +89,19 @@ func parse(doc []byte) (*Config, error) {
 	return c, err
 }
 
+// CheckNew refuses in a client's configuration what a stored one may have.
+func (c *Config) CheckNew() error {
+	if c.Target == nil || c.Target.Grants == nil {
+		return nil
+	}
+	for _, g := range c.Target.Grants.All {
+		if acl.Ambiguous(g.Grantee.ID, g.Grantee.EmailAddress, g.Grantee.URI) {
+			return s3err.Msg(s3err.MalformedXML, acl.OneIdentifier)
+		}
+	}
+	return nil
+}
+
 var grantHeaders = map[string]string{"READ": "X-Amz-Grant-Read", "WRITE": "X-Amz-Grant-Write", "FULL_CONTROL": "X-Amz-Grant-Full-Control"}
 
 // headers returns the grants as a PUT asks for them.

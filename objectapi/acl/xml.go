@@ -2,18 +2,31 @@ package acl
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 
 	"github.com/cairn-storage/cairn/objectapi/s3err"
 	"github.com/cairn-storage/cairn/objectapi/s3xml"
 )
 
+// document is the structure of an AccessControlPolicy.
+type document struct {
+	Owner  struct{ ID, DisplayName string }
+	Grants []struct {
+		Grantee    struct{ ID, DisplayName, EmailAddress, URI string }
+		Permission string
+	} `xml:"AccessControlList>Grant"`
+}
+
 // Parse reads an AccessControlPolicy for something of owner. A document that names another
 // owner is refused: a list cannot give a thing away.
 func Parse(doc []byte, owner string) (List, error) {
-	root, err := s3xml.Parse(doc)
-	if err != nil || root.Name != "AccessControlPolicy" || root.Child("AccessControlList") == nil {
-		return nil, s3err.New(s3err.MalformedACL).Because(err)
+	root, err := s3xml.ParseAs[document](doc, "AccessControlPolicy")
+	if e, ok := errors.AsType[*s3err.Error](err); ok {
+		return nil, s3err.Msg(s3err.MalformedACL, e.Message)
+	}
+	if root.Child("AccessControlList") == nil {
+		return nil, s3err.Msg(s3err.MalformedACL, "AccessControlPolicy needs an AccessControlList.")
 	}
 	if id := root.Child("Owner").Trimmed("ID"); id != "" && id != owner {
 		return nil, s3err.Msg(s3err.AccessDenied, "An ACL cannot change the owner.")
@@ -31,6 +44,12 @@ func Parse(doc []byte, owner string) (List, error) {
 	return l, nil
 }
 
+// OneIdentifier is the message for a grantee that is [Ambiguous].
+const OneIdentifier = "A Grantee can have only one of ID, EmailAddress and URI."
+
+// Ambiguous reports whether a grantee is named in more than one way.
+func Ambiguous(id, email, uri string) bool { return cmp.Or(id, email, uri) != id+email+uri }
+
 func parseGrant(n *s3xml.Node) (g Grant, err error) {
 	for _, s := range spellings {
 		if s.name == n.Trimmed("Permission") {
@@ -38,8 +57,10 @@ func parseGrant(n *s3xml.Node) (g Grant, err error) {
 		}
 	}
 	switch to := n.Child("Grantee"); {
-	case n.Name != "Grant" || g.Permission == 0 || to == nil:
+	case g.Permission == 0 || to == nil:
 		err = s3err.New(s3err.MalformedACL)
+	case Ambiguous(to.Trimmed("ID"), to.Trimmed("EmailAddress"), to.Trimmed("URI")):
+		err = s3err.Msg(s3err.MalformedACL, OneIdentifier)
 	case to.Child("ID") != nil:
 		g.Grantee, err = grantee("id", to.Trimmed("ID"))
 	case to.Child("EmailAddress") != nil:

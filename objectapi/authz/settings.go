@@ -103,8 +103,11 @@ var (
 
 // Parse returns the stored form of a client's document.
 func (s Switch) Parse(doc []byte) ([]byte, error) {
-	root, err := s3xml.Parse(doc)
-	if err == nil && root.Name == s.Root && len(root.Children) == 1 {
+	root, err := s3xml.ParseAs[struct{ Payer, Status string }](doc, s.Root)
+	if err != nil {
+		return nil, err
+	}
+	if len(root.Children) == 1 {
 		switch root.Trimmed(s.Element) {
 		case s.On:
 			return []byte(s.On), nil
@@ -112,7 +115,7 @@ func (s Switch) Parse(doc []byte) ([]byte, error) {
 			return nil, nil
 		}
 	}
-	return nil, s3err.New(s3err.MalformedXML).Because(err)
+	return nil, s3err.Errorf(s3err.MalformedXML, "%s must have only a %s, which is %s or %s.", s.Root, s.Element, s.On, s.Off)
 }
 
 // Document returns the XML of a bucket's setting.

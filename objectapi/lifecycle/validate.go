@@ -18,6 +18,19 @@ const (
 	maxKeep  = 100
 )
 
+// CheckNew refuses in a client's configuration what a stored one may have.
+func (c *Config) CheckNew() error {
+	if c.MinimumSize != "" {
+		return malformed("TransitionDefaultMinimumObjectSize is not an element. Send the header x-amz-transition-default-minimum-object-size.")
+	}
+	for _, r := range c.Rules {
+		if and := r.conditions(); r.Filter != nil && r.Filter.And != nil && and.Prefix == nil && len(and.Tags) == 0 && !and.bySize() {
+			return malformed("And needs conditions. To select the whole bucket, leave the Filter empty.").With("RuleID", r.ID)
+		}
+	}
+	return nil
+}
+
 func (c *Config) validate() error {
 	switch {
 	case len(c.Rules) == 0:

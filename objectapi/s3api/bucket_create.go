@@ -65,6 +65,14 @@ func (q *request) checkBucketHeaders() error {
 	return nil
 }
 
+// bucketConfiguration is the structure of a CreateBucketConfiguration.
+type bucketConfiguration struct {
+	LocationConstraint string
+	Tags               tagList
+	Location           struct{ Type, Name string }
+	Bucket             struct{ Type, DataRedundancy string }
+}
+
 // readConfiguration reads the document of a creation. It accepts a location
 // that is the gateway's region, and tags.
 func (q *request) readConfiguration() (docs bucket.Docs, err error) {
@@ -72,9 +80,9 @@ func (q *request) readConfiguration() (docs bucket.Docs, err error) {
 	if err != nil || len(doc) == 0 {
 		return docs, err
 	}
-	root, err := s3xml.Parse(doc)
-	if err != nil || root.Name != "CreateBucketConfiguration" {
-		return docs, s3err.New(s3err.MalformedXML).Because(err)
+	root, err := s3xml.ParseAs[bucketConfiguration](doc, "CreateBucketConfiguration")
+	if err != nil {
+		return docs, err
 	}
 	for _, n := range root.Children {
 		switch at := root.Trimmed("LocationConstraint"); {

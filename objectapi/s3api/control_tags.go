@@ -32,9 +32,12 @@ func (q *request) tagResource() error {
 	if err != nil {
 		return err
 	}
-	root, err := s3xml.Parse(doc)
-	if err != nil || root.Name != "TagResourceRequest" || root.Child("Tags") == nil {
-		return s3err.New(s3err.MalformedXML).Because(err)
+	root, err := s3xml.ParseAs[struct{ Tags tagList }](doc, "TagResourceRequest")
+	if err != nil {
+		return err
+	}
+	if root.Child("Tags") == nil {
+		return s3err.Msg(s3err.MalformedXML, "TagResourceRequest needs Tags.")
 	}
 	added, err := parseTags(root.Child("Tags"), maxBucketTags, "Bucket")
 	if err != nil {

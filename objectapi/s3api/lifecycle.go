@@ -17,7 +17,9 @@ import (
 
 const minimumSizeHeader = "x-amz-transition-default-minimum-object-size"
 
-var lifecycleSetting = setting[lifecycle.Config]{Setting: lifecycle.Setting, root: lifecycle.Root, check: checkLifecycle}
+var lifecycleSetting = setting[lifecycle.Config]{
+	Setting: lifecycle.Setting, root: lifecycle.Root, admit: (*lifecycle.Config).CheckNew, check: checkLifecycle,
+}
 
 // startLifecycle needs the gateway's jobs.
 func (g *Gateway) startLifecycle(cfg *Config) {

@@ -114,17 +114,24 @@ func objectChecksum(h http.Header) (c machine.Checksum, err error) {
 	return c, nil
 }
 
+// completedPart is the structure of a Part in a CompleteMultipartUpload.
+type completedPart struct {
+	PartNumber int
+	ETag       string
+
+	ChecksumCRC32, ChecksumCRC32C, ChecksumCRC64NVME          string
+	ChecksumSHA1, ChecksumSHA256, ChecksumSHA512, ChecksumMD5 string
+	ChecksumXXHASH64, ChecksumXXHASH3, ChecksumXXHASH128      string
+}
+
 // parseComplete reads a CompleteMultipartUpload document.
 func parseComplete(doc []byte) ([]machine.CompletePart, error) {
-	root, err := s3xml.Parse(doc)
-	if err != nil || root.Name != "CompleteMultipartUpload" {
-		return nil, s3err.New(s3err.MalformedXML).Because(err)
+	root, err := s3xml.ParseAs[struct{ Part []completedPart }](doc, "CompleteMultipartUpload")
+	if err != nil {
+		return nil, err
 	}
 	parts := make([]machine.CompletePart, 0, len(root.Children))
 	for _, n := range root.Children {
-		if n.Name != "Part" {
-			continue
-		}
 		p := machine.CompletePart{ETag: bareETag(n.Trimmed("ETag"))}
 		if p.Number, err = strconv.Atoi(n.Trimmed("PartNumber")); err != nil || p.ETag == "" {
 			return nil, s3err.New(s3err.MalformedXML)

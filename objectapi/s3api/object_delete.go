@@ -1,6 +1,7 @@
 package s3api
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 	"strconv"
@@ -117,10 +118,24 @@ func (q *request) deleteObjects() error {
 	return q.replyXML(w)
 }
 
+// deleteDocument is the structure of a Delete.
+type deleteDocument struct {
+	Quiet  bool
+	Object []struct {
+		Key, VersionId, ETag string
+		Size                 int64
+		LastModifiedTime     time.Time
+	}
+}
+
 func (q *request) parseDelete(doc []byte) (entries []toDelete, quiet bool, err error) {
-	root, err := s3xml.Parse(doc)
-	if err != nil || root.Name != "Delete" {
-		return nil, false, s3err.New(s3err.MalformedXML).Because(err)
+	root, err := s3xml.ParseAs[deleteDocument](doc, "Delete")
+	if err != nil {
+		return nil, false, err
+	}
+	quiet, err = strconv.ParseBool(cmp.Or(root.Trimmed("Quiet"), "false"))
+	if err != nil {
+		return nil, false, s3err.Msg(s3err.MalformedXML, "Quiet must be true or false.")
 	}
 	for _, n := range root.Children {
 		if n.Name != "Object" {
@@ -142,7 +157,7 @@ func (q *request) parseDelete(doc []byte) (entries []toDelete, quiet bool, err e
 	if len(entries) == 0 {
 		return nil, false, s3err.New(s3err.MalformedXML)
 	}
-	return entries, root.Trimmed("Quiet") == "true", nil
+	return entries, quiet, nil
 }
 
 // authorizeDelete decides about an entry as if it were a request of its own.

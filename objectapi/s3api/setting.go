@@ -16,6 +16,8 @@ type setting[T any] struct {
 	bucket.Setting[T]
 	root   string
 	absent s3err.Code // what GET answers if there is none; "": an empty document
+	// admit, if set, refuses in a request what a stored document may have.
+	admit func(v *T) error
 	// check, if set, refuses what the bucket or the caller may not have, and may complete it.
 	// It is called again if the bucket changes meanwhile.
 	check func(q *request, now *bucket.Bucket, v *T) error
@@ -40,6 +42,9 @@ func (s setting[T]) get(q *request) error {
 
 func (s setting[T]) put(q *request) error {
 	v, err := readSetting(q, s.Parse)
+	if err == nil && s.admit != nil {
+		err = s.admit(v)
+	}
 	if err != nil {
 		return err
 	}

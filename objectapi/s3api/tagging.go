@@ -30,21 +30,27 @@ func parseTagQuery(s string) ([]machine.Pair, error) {
 
 // parseTagging reads a Tagging document.
 func parseTagging(doc []byte, most int, what string) ([]machine.Pair, error) {
-	root, err := s3xml.Parse(doc)
-	if err != nil || root.Name != "Tagging" || root.Child("TagSet") == nil {
-		return nil, s3err.New(s3err.MalformedXML).Because(err)
+	root, err := s3xml.ParseAs[struct{ TagSet tagList }](doc, "Tagging")
+	if err != nil {
+		return nil, err
+	}
+	if root.Child("TagSet") == nil {
+		return nil, s3err.Msg(s3err.MalformedXML, "Tagging needs a TagSet.")
 	}
 	return parseTags(root.Child("TagSet"), most, what)
 }
 
-// parseTags reads the tags that stand in an element.
+// tagList is the structure of an element with tags.
+type tagList struct{ Tag []struct{ Key, Value string } }
+
+// parseTags reads a [tagList].
 func parseTags(in *s3xml.Node, most int, what string) ([]machine.Pair, error) {
 	var tags []machine.Pair
 	for _, t := range in.Children {
 		name, okName := t.Value("Key")
 		value, okValue := t.Value("Value")
-		if t.Name != "Tag" || !okName || !okValue {
-			return nil, s3err.New(s3err.MalformedXML)
+		if !okName || !okValue {
+			return nil, s3err.Msg(s3err.MalformedXML, "A Tag needs a Key and a Value.")
 		}
 		tags = append(tags, machine.Pair{Name: name, Value: value})
 	}

@@ -3,9 +3,13 @@
 // Reading ([Parse]) gives a small tree. It is bounded in bytes, depth and
 // elements, knows no entities but the five of XML and numeric references, skips
 // comments and processing instructions, refuses document types, and ignores
-// namespaces and attributes: clients send bodies with and without them. Unlike
+// namespaces: clients send bodies with and without them. Unlike
 // encoding/xml it takes control characters, raw or as references, because object
 // keys may have them.
+//
+// An operation reads its document with [Unmarshal] or [ParseAs]. Both refuse whatever its
+// declared structure has no place for, because a filter or a condition that is skipped
+// widens what it was meant to narrow.
 //
 // Writing ([Writer]) is appending. A control character that XML 1.0 has no form
 // for is written as a numeric reference, as S3 does; a client that cannot read

@@ -12,6 +12,9 @@ const (
 	maxDepth    = 16
 	maxElements = 100_000 // a Complete request has 30,000 and more with checksums
 	maxName     = 128
+	maxAttrs    = 16
+
+	space = " \t\r\n"
 )
 
 // Node is an element. Text is its character data, joined, with references
@@ -20,6 +23,7 @@ type Node struct {
 	Name     string // without the namespace's prefix
 	Text     string
 	Children []*Node
+	Attrs    []string // the names of its attributes, with their prefixes
 }
 
 // Child returns the first child of that name, nil if there is none.
@@ -141,15 +145,32 @@ func (p *parser) element(parent *Node, depth int) error {
 	if i := strings.IndexAny(body, " \t\r\n"); i >= 0 {
 		name = body[:i]
 	}
-	if name == "" || len(name) > maxName || strings.ContainsAny(name, "&\"'=/") {
+	if name == "" || len(name) > maxName || strings.ContainsAny(name, "&\"'=/") || strings.Trim(name, ":") != name {
 		return fmt.Errorf("xml: <%.40s> is not a valid name", tag)
 	}
-	n := &Node{Name: localName(name)}
+	n := &Node{Name: localName(name), Attrs: attributeNames(body[len(name):])}
+	if len(n.Attrs) > maxAttrs {
+		return fmt.Errorf("xml: <%s> has too many attributes", n.Name)
+	}
 	parent.Children = append(parent.Children, n)
 	if empty {
 		return nil
 	}
 	return p.content(n, depth+1)
+}
+
+// attributeNames returns what stands between the quoted values in a tag, and stops after one
+// more than maxAttrs.
+func attributeNames(s string) (names []string) {
+	for len(names) <= maxAttrs && strings.Trim(s, space) != "" {
+		i := strings.IndexAny(s, `"'`)
+		if i < 0 {
+			return append(names, strings.Trim(s, space))
+		}
+		names = append(names, strings.Trim(s[:i], space+"="))
+		_, s, _ = strings.Cut(s[i+1:], s[i:i+1])
+	}
+	return names
 }
 
 // tagEnd returns the index of the ">" that ends the tag s begins with; one

@@ -130,6 +130,8 @@ func (r *Request) speed() (Speed, error) {
 	switch {
 	case r.Type != "" || r.SelectParameters != nil || r.OutputLocation != nil:
 		return 0, s3err.Msg(s3err.NotImplemented, "A restore cannot run a query or write elsewhere; restore the object, then use SelectObjectContent.")
+	case r.Job.Tier != "" && r.Tier != "" && r.Job.Tier != r.Tier:
+		return 0, s3err.Msg(s3err.MalformedXML, "Tier and the Tier of GlacierJobParameters differ. Give only one.")
 	case !ok:
 		return 0, s3err.Msg(s3err.MalformedXML, "The Tier of a restore must be Expedited, Standard or Bulk.")
 	case r.Days != nil && *r.Days < 1:
