@@ -60,11 +60,11 @@ var keys = withHeaders(map[string]func(*Question) string{
 
 	"s3:versionid":                func(q *Question) string { return q.Version },
 	"s3:x-amz-copy-source":        (*Question).copySource,
-	"s3:x-amz-metadata-directive": header("x-amz-metadata-directive"),
-	"s3:x-amz-content-sha256":     header("x-amz-content-sha256"),
-	"s3:x-amz-object-ownership":   header("x-amz-object-ownership"),
-	"s3:if-match":                 header("if-match"),
-	"s3:if-none-match":            header("if-none-match"),
+	"s3:x-amz-metadata-directive": header("CopyObject", "x-amz-metadata-directive"),
+	"s3:x-amz-content-sha256":     (*Question).payload,
+	"s3:x-amz-object-ownership":   (*Question).ownership,
+	"s3:if-match":                 func(q *Question) string { return q.IfMatch },
+	"s3:if-none-match":            func(q *Question) string { return q.IfNoneMatch },
 	"s3:objectcreationoperation":  (*Question).createsObject,
 
 	"s3:object-lock-mode":                     func(q *Question) string { return q.lock("PutObjectRetention", "Mode", "mode") },
@@ -87,8 +87,38 @@ func withHeaders(keys map[string]func(*Question) string) map[string]func(*Questi
 	return keys
 }
 
-func header(name string) func(*Question) string {
-	return func(q *Question) string { return headerValue(q.Header, name) }
+// header returns a key that one operation has as a header.
+func header(operation, name string) func(*Question) string {
+	return func(q *Question) string {
+		if q.Operation != operation {
+			return ""
+		}
+		return headerValue(q.Header, name)
+	}
+}
+
+// payload returns what the signature says of the body, which for a presigned URL or a form is in no header.
+func (q *Question) payload() string {
+	switch {
+	case q.Caller != nil && !q.InProcess:
+		return string(q.Caller.Payload)
+	case q.Operation == "PostObject":
+		return ""
+	}
+	return headerValue(q.Header, "x-amz-content-sha256")
+}
+
+// ownership returns the object ownership that the request gives a bucket.
+func (q *Question) ownership() string {
+	switch q.Operation {
+	case "CreateBucket":
+		return headerValue(q.Header, "x-amz-object-ownership")
+	case "PutBucketOwnershipControls":
+		return q.document().Child("Rule").Trimmed("ObjectOwnership")
+	case "DeleteBucketOwnershipControls":
+		return string(ObjectWriter)
+	}
+	return ""
 }
 
 func ofCaller(get func(*Question) string) func(*Question) string {
@@ -104,7 +134,9 @@ var listKeys = map[string]string{"s3:prefix": "prefix", "s3:delimiter": "delimit
 
 // listParameter may be there and empty: policies name the top of a bucket by the prefix "".
 func (q *Question) listParameter(name string) []string {
-	if v, ok := q.Query.Lookup(name); ok && q.action.bucket != 0 && q.Key == "" {
+	lists := q.Action == ListBucket && q.Operation != "HeadBucket" || q.Action == "s3:ListBucketVersions" ||
+		q.Action == "s3:ListBucketMultipartUploads" && name != "max-keys"
+	if v, ok := q.Query.Lookup(name); ok && lists && q.Key == "" {
 		return []string{v}
 	}
 	return nil

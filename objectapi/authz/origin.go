@@ -15,7 +15,7 @@ import (
 // else a policy that wants encryption would refuse every part.
 var describing = []string{
 	"x-amz-acl", "x-amz-grant-read", "x-amz-grant-write", "x-amz-grant-read-acp", "x-amz-grant-write-acp", "x-amz-grant-full-control",
-	"x-amz-server-side-encryption", "x-amz-server-side-encryption-aws-kms-key-id", "x-amz-server-side-encryption-customer-algorithm",
+	encryptionHeader, kmsKeyHeader, customerHeader,
 	"x-amz-storage-class", "x-amz-website-redirect-location", "x-amz-tagging",
 	"x-amz-object-lock-mode", "x-amz-object-lock-retain-until-date", "x-amz-object-lock-legal-hold",
 }
@@ -65,13 +65,33 @@ func headerValue(h http.Header, name string) string {
 	return strings.TrimSpace(h.Get(name))
 }
 
-// described returns one of the describing headers.
+const (
+	encryptionHeader = "x-amz-server-side-encryption"
+	kmsKeyHeader     = encryptionHeader + "-aws-kms-key-id"
+	customerHeader   = encryptionHeader + "-customer-algorithm"
+)
+
+// described returns the value that the request gives to one of the describing headers. A header that the
+// operation does not read has none: a caller could otherwise meet a condition by adding it.
 func (q *Question) described(name string) string {
+	reads := false
 	switch q.Operation {
 	case "UploadPart", "UploadPartCopy", "CompleteMultipartUpload":
 		if u := fact(q, q.Facts.Upload); u != nil {
 			return find(u.Origin, name)
 		}
+		reads = true // without an upload the step changes nothing
+	case "UpdateObjectEncryption":
+		return map[string]string{encryptionHeader: "aws:kms", kmsKeyHeader: q.document().Child("SSE-KMS").Trimmed("KMSKeyArn")}[name]
+	case "PutObject", "PostObject", "CopyObject", "CreateMultipartUpload":
+		reads = true
+	case "CreateBucket", "PutBucketAcl", "PutObjectAcl":
+		reads = name == "x-amz-acl" || strings.HasPrefix(name, "x-amz-grant-")
+	case "GetObject", "HeadObject", "GetObjectAttributes", "SelectObjectContent":
+		reads = name == customerHeader
+	}
+	if !reads {
+		return ""
 	}
 	return headerValue(q.Header, name)
 }

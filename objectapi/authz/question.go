@@ -49,6 +49,8 @@ type Question struct {
 	Version string // as the request names it; "": it does not
 	// New says that the object is the one which the request makes, not one that is there.
 	New bool
+	// IfMatch and IfNoneMatch are the conditions that the operation evaluates on this object, if any.
+	IfMatch, IfNoneMatch string
 	// Every says that Key ends in a "*" that stands for every object under the prefix before it.
 	Every bool
 	// Resource, if set, is the ARN of something that is no bucket. Bucket then only has an owner.

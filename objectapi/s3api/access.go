@@ -46,7 +46,7 @@ func (q *request) authorize() error {
 // policy but the caller's.
 func (q *request) authorizeInAccount() error {
 	switch {
-	case q.owner() == "":
+	case q.owner() == "", !q.expectsOwner(expectedOwnerHeader, q.owner()):
 		return s3err.New(s3err.AccessDenied)
 	case q.who.Principal == nil && q.limitedBy() == nil:
 		return nil
@@ -70,7 +70,7 @@ func (q *request) authorizeInAccount() error {
 
 // openBucket looks up the request's bucket and checks that the caller may run the operation in it.
 func (q *request) openBucket(write bool) (err error) {
-	if q.contents, err = q.lookupBucket(q.bucket, "x-amz-expected-bucket-owner"); err != nil {
+	if q.contents, err = q.lookupBucket(q.bucket, expectedOwnerHeader); err != nil {
 		return err
 	}
 	if !q.unrestricted(q.b) {
@@ -91,7 +91,7 @@ func (q *request) lookupBucket(name, ownerHeader string) (contents, error) {
 	if err != nil {
 		return contents{}, err
 	}
-	if want := q.header(ownerHeader); want != "" && want != b.Owner && want != iam.AccountID(b.Owner) {
+	if !q.expectsOwner(ownerHeader, b.Owner) {
 		return contents{b: b}, q.denied()
 	}
 	c, err := q.g.contentsOf(b, q.cause(b))
@@ -99,6 +99,12 @@ func (q *request) lookupBucket(name, ownerHeader string) (contents, error) {
 		c.objects = pinned{c.objects, pin}
 	}
 	return c, err
+}
+
+// expectsOwner reports whether a header names the account of a canonical id, or is missing.
+func (q *request) expectsOwner(header, owner string) bool {
+	want := q.header(header)
+	return want == "" || want == owner || want == iam.AccountID(owner)
 }
 
 // Caller implements [iam.Caller], by which keys learn whom they are used for. Until the request is

@@ -24,6 +24,8 @@ type subject struct {
 	created      bool   // it is the object that the request makes
 	later        bool   // it must not read an object: errLater
 
+	ifMatch, ifNoneMatch string // the conditions that the operation evaluates on it
+
 	read    bool // rec and missing are known
 	rec     *machine.Record
 	missing error           // why rec is nil
@@ -33,10 +35,12 @@ type subject struct {
 
 // subject returns what the request addresses.
 func (q *request) subject() subject {
-	return subject{
+	s := subject{
 		q: q, in: q.contents, key: q.key, version: q.query.Get("versionId"),
 		created: authz.Creates(authz.ActionsOf(q.op.name, nil)),
 	}
+	s.ifMatch, s.ifNoneMatch = q.conditionKeys(s.created)
+	return s
 }
 
 // is returns the subject with its object known.
@@ -88,6 +92,7 @@ func (s *subject) question(action string) *authz.Question {
 			Origin: from, InProcess: q.inProcess(),
 		},
 		Facts: s, Bucket: s.in.b, Action: action, Key: s.key, Version: s.version, New: s.created, Resource: s.resource,
+		IfMatch: s.ifMatch, IfNoneMatch: s.ifNoneMatch,
 	}
 }
 

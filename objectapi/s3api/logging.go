@@ -26,6 +26,9 @@ func (q *request) putLogging() error {
 	if err != nil {
 		return err
 	}
+	if err := c.CheckNew(); err != nil {
+		return err
+	}
 	var doc []byte
 	if c.Target != nil {
 		if err := q.checkLogTarget(c.Target); err != nil {

@@ -18,31 +18,37 @@ const (
 // metadata reads what a PUT, copy, CreateMultipartUpload or form says about the
 // object besides its bytes.
 func (q *request) metadata(h http.Header) (machine.Meta, error) {
-	m := machine.Meta{Redirect: h.Get("X-Amz-Website-Redirect-Location")}
+	var m machine.Meta
 	readHeaders(&m, h)
 	var err error
 	if m.User, err = userMeta(h); err != nil {
 		return m, err
 	}
-	if m.StorageClass, m.Class, err = storageClass(h.Get("X-Amz-Storage-Class")); err != nil {
-		return m, err
-	}
-	if v := h.Get("X-Amz-Tagging"); v != "" {
-		if m.Tags, err = parseTagQuery(v); err != nil {
-			return m, err
-		}
-	}
-	if err := q.readLock(&m, h); err != nil {
-		return m, err
-	}
-	if err := checkRedirect(m.Redirect); err != nil {
-		return m, err
-	}
-	if err := q.setOwnership(&m, h); err != nil {
+	if err := q.readAttributes(&m, h); err != nil {
 		return m, err
 	}
 	m.Encryption, err = q.encryptNew(h)
 	return m, err
+}
+
+// readAttributes reads the class, tags, locks, redirect, owner and ACL.
+func (q *request) readAttributes(m *machine.Meta, h http.Header) (err error) {
+	if m.StorageClass, m.Class, err = storageClass(h.Get("X-Amz-Storage-Class")); err != nil {
+		return err
+	}
+	if v := h.Get("X-Amz-Tagging"); v != "" {
+		if m.Tags, err = parseTagQuery(v); err != nil {
+			return err
+		}
+	}
+	if err := q.readLock(m, h); err != nil {
+		return err
+	}
+	m.Redirect = h.Get("X-Amz-Website-Redirect-Location")
+	if err := checkRedirect(m.Redirect); err != nil {
+		return err
+	}
+	return q.setOwnership(m, h)
 }
 
 // readHeaders reads the standard headers.

@@ -8,7 +8,6 @@ import (
 	"github.com/cairn-storage/cairn/objectapi/checksum"
 	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/objectapi/s3err"
-	"github.com/cairn-storage/cairn/objectapi/sse"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -106,8 +105,5 @@ func (q *request) checkAppend(rec *machine.Record, number int, offset int64) err
 	if err := q.encryptMore(rec.Encryption, number); err != nil {
 		return err
 	}
-	if asked := q.header(sse.Header); asked != "" && asked != q.sealing.Mode.Algorithm() {
-		return s3err.New(s3err.EncryptionTypeMismatch)
-	}
-	return nil
+	return q.checkSameAttributes(rec)
 }

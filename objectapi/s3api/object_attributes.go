@@ -38,6 +38,9 @@ func (q *request) getObjectAttributes() error {
 	if err := q.checkCustomerKey(rec); err != nil {
 		return err
 	}
+	if err := q.checkRead(rec); err != nil {
+		return err
+	}
 	w := s3xml.NewWriter("GetObjectAttributesResponse")
 	attributeElements(w, rec, wanted)
 	if wanted["ObjectParts"] && rec.Parts > 0 {

@@ -29,7 +29,7 @@ type copySource struct {
 func (q *request) copySource() (s copySource, err error) {
 	raw := q.header("X-Amz-Copy-Source")
 	bad := invalidArgument("x-amz-copy-source", raw, "Copy Source must mention the source bucket and key: sourcebucket/sourcekey")
-	path, query, _ := strings.Cut(raw, "?")
+	path, query, hasQuery := strings.Cut(raw, "?")
 	decoded, err := uri.DecodeForm(path)
 	if err != nil {
 		return s, bad
@@ -45,6 +45,9 @@ func (q *request) copySource() (s copySource, err error) {
 	params, err := uri.ParseQuery(query)
 	if err != nil {
 		return s, bad
+	}
+	if hasQuery && (!params.Has("versionId") || strings.Contains(query, "&")) {
+		return s, invalidArgument("x-amz-copy-source", raw, `Only ?versionId=ID can follow the source. Write a "?" in its key as %3F.`)
 	}
 	if s.contents, err = q.lookupBucket(s.bucket, "x-amz-source-expected-bucket-owner"); err != nil {
 		return s, err

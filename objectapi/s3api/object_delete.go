@@ -1,7 +1,6 @@
 package s3api
 
 import (
-	"cmp"
 	"net/http"
 	"slices"
 	"strconv"
@@ -28,7 +27,7 @@ func (q *request) deleteObject() (err error) {
 	if e.Of, err = q.version(); err != nil {
 		return err
 	}
-	if e.Cond, err = deleteCondition(q.header("If-Match"), q.header("X-Amz-If-Match-Size"), q.header("X-Amz-If-Match-Last-Modified-Time")); err != nil {
+	if e.Cond, err = deleteCondition(q.conditionHeader("If-Match"), q.header("X-Amz-If-Match-Size"), q.header("X-Amz-If-Match-Last-Modified-Time")); err != nil {
 		return err
 	}
 	e.Bypass = q.bypassesGovernance(q.subject())
@@ -52,7 +51,10 @@ func (q *request) deleteObject() (err error) {
 // deleteCondition makes the condition of a delete of its printed forms; empty
 // ones do not count.
 func deleteCondition(etag, size, modified string) (c machine.Cond, err error) {
-	c.ETag = bareETag(etag)
+	c.ETag, err = matchedETag(etag)
+	if err != nil {
+		return c, err
+	}
 	if size != "" {
 		n, err := strconv.ParseInt(size, 10, 64)
 		if err != nil || n < 0 {
@@ -71,18 +73,22 @@ func deleteCondition(etag, size, modified string) (c machine.Cond, err error) {
 	return c, nil
 }
 
-// parseTime reads a time in the form of HTTP or of ISO 8601.
+// parseTime reads a time in the form of HTTP or of ISO 8601. Some SDKs write the day of an HTTP date
+// with one digit, or its zone as a number.
 func parseTime(s string) (time.Time, error) {
-	if t, err := http.ParseTime(s); err == nil {
-		return t, nil
+	for _, layout := range []string{time.RFC3339, "Mon, 2 Jan 2006 15:04:05 GMT", "Mon, 2 Jan 2006 15:04:05 -0700"} {
+		if t, err := time.Parse(layout, s); err == nil {
+			return t, nil
+		}
 	}
-	return time.Parse(time.RFC3339, s)
+	return http.ParseTime(s)
 }
 
 // toDelete is what a request wants deleted, and what became of it.
 type toDelete struct {
 	key     string
 	version string // as it was sent
+	ifMatch string // likewise, in DeleteObjects
 	machine.Removal
 	done machine.Deleted
 	err  error
@@ -133,20 +139,20 @@ func (q *request) parseDelete(doc []byte) (entries []toDelete, quiet bool, err e
 	if err != nil {
 		return nil, false, err
 	}
-	quiet, err = strconv.ParseBool(cmp.Or(root.Trimmed("Quiet"), "false"))
-	if err != nil {
-		return nil, false, s3err.Msg(s3err.MalformedXML, "Quiet must be true or false.")
-	}
+	quiet, _ = strconv.ParseBool(root.Trimmed("Quiet")) // fails only if there is none
 	for _, n := range root.Children {
 		if n.Name != "Object" {
 			continue
 		}
-		e := toDelete{version: n.Trimmed("VersionId")}
+		e := toDelete{version: n.Trimmed("VersionId"), ifMatch: n.Trimmed("ETag")}
 		var ok bool
 		if e.key, ok = n.Value("Key"); !ok || len(entries) == maxDeletes {
 			return nil, false, s3err.New(s3err.MalformedXML)
 		}
-		e.Cond, e.err = deleteCondition(n.Trimmed("ETag"), n.Trimmed("Size"), n.Trimmed("LastModifiedTime"))
+		e.Cond, e.err = deleteCondition(e.ifMatch, n.Trimmed("Size"), n.Trimmed("LastModifiedTime"))
+		if n.Child("ETag") != nil && e.ifMatch == "" {
+			e.err = invalidArgument("ETag", "", "The ETag is empty. Give it a value, or leave it out.")
+		}
 		if e.version != "" && e.err == nil {
 			if e.Of, err = q.parseVersion(e.version); err != nil {
 				e.err = s3err.New(s3err.NoSuchVersion)
@@ -163,6 +169,7 @@ func (q *request) parseDelete(doc []byte) (entries []toDelete, quiet bool, err e
 // authorizeDelete decides about an entry as if it were a request of its own.
 func (q *request) authorizeDelete(e *toDelete) {
 	s := q.subjectAt(e.key, e.version)
+	s.ifMatch = e.ifMatch
 	if err := s.require(authz.DeleteObject); err != nil {
 		e.err = err
 	}

@@ -143,8 +143,7 @@ func (q *request) describe(obj *machine.Object, sel selection) (n int64, status 
 		return 0, 0, err
 	}
 	q.set(versionHeader, q.shownVersion(rec))
-	cond := q.readCondition()
-	if err := cond.check(rec); err != nil {
+	if err := q.checkRead(rec); err != nil {
 		return 0, 0, err
 	}
 	off, n, status := int64(0), rec.Size, http.StatusOK

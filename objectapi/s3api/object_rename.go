@@ -46,7 +46,7 @@ func (q *request) renameObject() error {
 }
 
 // attributeHeaders begin the headers that give a new object its attributes.
-var attributeHeaders = []string{"X-Amz-Server-Side-", "X-Amz-Acl", "X-Amz-Grant-", "X-Amz-Tagging", "X-Amz-Storage-Class", "X-Amz-Website-", "X-Amz-Meta-"}
+var attributeHeaders = []string{"X-Amz-Server-Side-", "X-Amz-Acl", "X-Amz-Grant-", "X-Amz-Tagging", "X-Amz-Storage-Class", "X-Amz-Website-", "X-Amz-Object-Lock-", "X-Amz-Meta-"}
 
 // checkNothingNew refuses a body and attributes. They would be lost, and a policy that demands
 // them would take the object to have them.
@@ -94,7 +94,9 @@ func (q *request) rename(rows *machine.Client, from string) error {
 	default:
 		r.Target = old.Stamp()
 	}
-	src, err := guarded{rows, q.subjectAt(from, ""), []string{authz.GetObject, authz.DeleteObject}}.Get(q.ctx(), q.ns, from, machine.Window{})
+	source := q.subjectAt(from, "")
+	source.ifMatch = q.conditionHeader("X-Amz-Rename-Source-If-Match")
+	src, err := guarded{rows, source, []string{authz.GetObject, authz.DeleteObject}}.Get(q.ctx(), q.ns, from, machine.Window{})
 	if err != nil {
 		return err
 	}

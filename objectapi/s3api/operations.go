@@ -216,7 +216,7 @@ func (q *request) subresource() string {
 			break
 		}
 	}
-	if q.r.Method == put && q.key != "" && q.r.Header.Get("X-Amz-Copy-Source") != "" {
+	if q.r.Method == put && q.key != "" && q.r.Header["X-Amz-Copy-Source"] != nil {
 		switch sub {
 		case "":
 			return copySub

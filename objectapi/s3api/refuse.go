@@ -2,7 +2,6 @@ package s3api
 
 import (
 	"net/http"
-	"strings"
 
 	"github.com/cairn-storage/cairn/objectapi/s3err"
 	"github.com/cairn-storage/cairn/objectapi/sse"
@@ -29,12 +28,8 @@ func checkHeaderSize(h http.Header) error {
 // gateway does not do: to ignore them would be to promise it.
 func refuseUnoffered(method string, h http.Header) error {
 	for name := range h {
-		switch {
-		case !strings.HasPrefix(name, "X-Amz-"):
-		case (method == get || method == head) && sse.OfWrites(name):
+		if (method == get || method == head) && sse.OfWrites(name) {
 			return sse.ErrNotApplicable
-		case name == "X-Amz-If-Match-Initiated-Time":
-			return notImplemented("The condition x-amz-if-match-initiated-time")
 		}
 	}
 	return nil

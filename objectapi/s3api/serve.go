@@ -84,7 +84,7 @@ func (q *request) run() error {
 		defer q.g.strangers.Add(-1)
 	}
 	q.safeguards = SafeguardsOf(q.ctx())
-	for _, check := range []func() error{q.checkEndpoint, q.readOrigin, q.readImport, q.authorize, q.checkMigrationRun, q.chargePublic} {
+	for _, check := range []func() error{q.checkEndpoint, q.readOrigin, q.readImport, q.authorize, q.checkMigrationRun, q.chargePublic, q.refuseUnhonored} {
 		if err := check(); err != nil {
 			return q.fail(err)
 		}

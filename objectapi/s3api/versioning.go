@@ -41,7 +41,7 @@ func (c *contents) parseVersion(id string) (machine.VersionID, error) {
 	switch {
 	case id == "":
 		return v, invalidArgument("versionId", id, "Version id cannot be the empty string")
-	case err != nil:
+	case err != nil, id != v.String(): // policies compare the text, so a version has one spelling
 		return v, invalidArgument("versionId", id, "Invalid version id specified")
 	case c.home != nil && v != machine.NullVersion:
 		return v, s3err.New(s3err.NoSuchVersion).With("VersionId", id)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -23,7 +24,9 @@ type content uint8
 const (
 	elements content = iota // and white space between them
 	anyText
-	scalar // a number, a truth value or a time, which encoding/xml would take for zero if it were empty
+	integer // encoding/xml would take an empty one for zero
+	boolean
+	scalar // any other value, such as a time
 	opaque // the type reads the element itself
 )
 
@@ -38,6 +41,10 @@ func shapeOf(t reflect.Type) *shape {
 		s.content = opaque
 	case t.Kind() == reflect.String:
 		s.content = anyText
+	case t.Kind() == reflect.Bool:
+		s.content = boolean
+	case reflect.Zero(t).CanInt():
+		s.content = integer
 	case t.Kind() != reflect.Struct, p.Implements(reflect.TypeFor[encoding.TextUnmarshaler]()):
 		s.content = scalar
 	default:
@@ -89,14 +96,29 @@ func (s *shape) check(n *Node) error {
 	if err := s.checkChildren(n); err != nil {
 		return err
 	}
-	switch text := strings.Trim(n.Text, space); {
-	case s.content == elements && text != "":
-		return fmt.Errorf("<%s> can contain only elements, not the text %.40q", n.Name, text)
-	case s.content == scalar && text == "":
-		return fmt.Errorf("<%s> needs a value", n.Name)
+	text := strings.Trim(n.Text, space)
+	if want := s.content.lacks(text); want != "" {
+		return fmt.Errorf("<%s> must contain %s, not the text %.40q", n.Name, want, text)
 	}
 	return nil
 }
+
+// lacks returns what an element must contain in place of text; "" if the text will do.
+func (c content) lacks(text string) string {
+	switch {
+	case c == elements && text != "":
+		return "only elements"
+	case c == integer && fails(strconv.ParseInt(text, 10, 64)):
+		return "a whole number"
+	case c == boolean && fails(strconv.ParseBool(text)):
+		return "true or false"
+	case c == scalar && text == "":
+		return "a value"
+	}
+	return ""
+}
+
+func fails[T any](_ T, err error) bool { return err != nil }
 
 func (s *shape) checkChildren(n *Node) error {
 	for _, c := range n.Children {
