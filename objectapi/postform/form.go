@@ -59,9 +59,10 @@ func Read(body io.Reader, boundary string, fileLimit int64) (*Form, error) {
 		if name == "" || len(value) > maxField || len(f.Fields) == maxFields {
 			return nil, s3err.New(s3err.MalformedPOSTRequest)
 		}
-		if _, twice := f.Fields[name]; !twice {
-			f.Fields[name] = string(value)
+		if first, twice := f.Fields[name]; twice && first != string(value) {
+			return nil, s3err.Errorf(s3err.InvalidArgument, "The form has the field %.80q twice, with different values. Send only one.", name)
 		}
+		f.Fields[name] = string(value)
 	}
 }
 

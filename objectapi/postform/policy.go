@@ -3,8 +3,10 @@ package postform
 import (
 	"encoding/base64"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"fmt"
 	"math"
+	"strconv"
 	"strings"
 	"time"
 
@@ -34,6 +36,14 @@ func ParsePolicy(encoded string) (*Policy, error) {
 	var doc map[string]json.RawMessage // not a struct: the names' case counts
 	if err := json.Unmarshal(raw, &doc); err != nil {
 		return nil, invalid("it is not JSON")
+	}
+	if !jsontext.Value(raw).IsValid(jsontext.AllowInvalidUTF8(true)) {
+		return nil, invalid("an object in it has one name twice")
+	}
+	for name := range doc {
+		if name != "expiration" && name != "conditions" {
+			return nil, invalid(fmt.Sprintf("it has %.40q, but can have only expiration and conditions", name))
+		}
 	}
 	var expiration string
 	p := &Policy{MaxSize: math.MaxInt64}
@@ -85,7 +95,7 @@ func (p *Policy) add(raw json.RawMessage) error {
 	field, dollar := strings.CutPrefix(field, "$")
 	prefix := strings.EqualFold(kind, "starts-with")
 	if !okField || !okValue || !dollar || !prefix && !strings.EqualFold(kind, "eq") {
-		return invalid("a condition is not understood")
+		return invalid(fmt.Sprintf("the condition [%.40q, %.80q, ...] is not understood", kind, fmt.Sprint(list[1])))
 	}
 	p.conditions = append(p.conditions, condition{prefix: prefix, field: strings.ToLower(field), value: value})
 	return nil
@@ -104,8 +114,7 @@ func (p *Policy) addRange(list []any) error {
 // number reads a size, which some clients write as a string.
 func number(v any) (int64, bool) {
 	if s, ok := v.(string); ok {
-		var n int64
-		_, err := fmt.Sscanf(s, "%d", &n)
+		n, err := strconv.ParseInt(s, 10, 64)
 		return n, err == nil && n >= 0
 	}
 	f, ok := v.(float64)
@@ -131,7 +140,7 @@ func (p *Policy) Check(fields map[string]string, now time.Time) error {
 	covered := make(map[string]bool, len(p.conditions))
 	for _, c := range p.conditions {
 		covered[c.field] = true
-		if !c.holds(fields) {
+		if !c.holds(fields[c.field]) {
 			return denied("Policy Condition failed: " + c.String())
 		}
 	}
@@ -143,16 +152,44 @@ func (p *Policy) Check(fields map[string]string, now time.Time) error {
 	return nil
 }
 
+// AllowsType reports whether the policy lets the sender choose that content type.
+func (p *Policy) AllowsType(contentType string) bool {
+	covered := false
+	for _, c := range p.conditions {
+		if c.field != typeField {
+			continue
+		}
+		if !c.holds(contentType) {
+			return false
+		}
+		covered = true
+	}
+	return covered
+}
+
 func denied(why string) error {
 	return s3err.Msg(s3err.AccessDenied, "Invalid according to Policy: "+why)
 }
 
-func (c condition) holds(fields map[string]string) bool {
-	value := fields[c.field]
-	if c.prefix {
-		return strings.HasPrefix(value, c.value)
+const typeField = "content-type"
+
+// holds checks each content type of a list, as S3 does, because browsers go by the last.
+func (c condition) holds(value string) bool {
+	if !c.prefix {
+		return value == c.value
 	}
-	return value == c.value
+	if !strings.HasPrefix(value, c.value) {
+		return false
+	}
+	if c.field != typeField {
+		return true
+	}
+	for item := range strings.SplitSeq(value, ",") {
+		if !strings.HasPrefix(strings.TrimLeft(item, " \t"), c.value) {
+			return false
+		}
+	}
+	return true
 }
 
 // String returns the condition as it may stand in a policy, but for a key of encryption.

@@ -50,6 +50,10 @@ func TestPolicyMalformed(t *testing.T) {
 		`{"expiration": "2030-01-01T00:00:00Z", "conditions": [["ends-with", "$key", "x"]]}`,
 		`{"expiration": "2030-01-01T00:00:00Z", "conditions": [["content-length-range", 5, 4]]}`,
 		`{"expiration": "2030-01-01T00:00:00Z", "conditions": [["content-length-range", -1, 4]]}`,
+		`{"expiration": "2030-01-01T00:00:00Z", "conditions": [["content-length-range", "1MB", "4MB"]]}`,
+		`{"expiration": "2030-01-01T00:00:00Z", "conditions": [{"key": "a", "key": "b"}]}`,
+		`{"expiration": "2030-01-01T00:00:00Z", "conditions": [{"key": "a"}], "conditions": []}`,
+		`{"expiration": "2030-01-01T00:00:00Z", "conditions": [], "condition": [{"key": "a"}]}`,
 	} {
 		_, err := ParsePolicy(encode(s))
 		require.ErrorIs(t, err, s3err.New(s3err.InvalidPolicyDocument), s)
@@ -69,7 +73,7 @@ func form(fields ...string) string {
 const file = "--X\r\nContent-Disposition: form-data; name=\"file\"; filename=\"C:\\dir\\a.png\"\r\nContent-Type: image/png\r\n\r\nhello\r\n--X--\r\n"
 
 func TestForm(t *testing.T) {
-	f, err := Read(strings.NewReader(form("Key", "user/${filename}", "key", "second")+file), "X", 1000)
+	f, err := Read(strings.NewReader(form("Key", "user/${filename}", "key", "user/${filename}")+file), "X", 1000)
 	require.NoError(t, err)
 	require.Equal(t, "user/a.png", f.Key())
 	require.Equal(t, "image/png", f.FileType)
@@ -86,6 +90,7 @@ func TestForm(t *testing.T) {
 		"no file":   form("key", "k") + "--X--\r\n",
 		"big field": form("key", strings.Repeat("k", maxField+1)) + file,
 		"too much":  strings.Repeat(form("a", strings.Repeat("k", 1000)), 1000),
+		"twice":     form("key", "k", "Key", "other") + file,
 		"no form":   "hello",
 	} {
 		_, err = Read(strings.NewReader(body), "X", 1000)

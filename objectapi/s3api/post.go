@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 
@@ -36,6 +37,9 @@ func (q *request) postObject() error {
 	}
 	if err := q.chargeCaller(); err != nil {
 		return err
+	}
+	if policy != nil && !policy.AllowsType(form.FileType) {
+		form.FileType = "" // it is no field, so the sender could choose it past the policy
 	}
 	if err := q.formTarget(form); err != nil {
 		return err
@@ -75,7 +79,7 @@ func formHeaders(form *postform.Form) http.Header {
 	h := http.Header{}
 	for name, value := range form.Fields {
 		switch {
-		case name == "x-amz-acl" && form.Fields["acl"] != "", strings.HasPrefix(name, "x-amz-cairn-"):
+		case value == "" && (name == "acl" || name == "x-amz-acl"), strings.HasPrefix(name, "x-amz-cairn-"):
 		case strings.HasPrefix(name, "x-amz-"), strings.HasPrefix(name, "content-"), name == "cache-control", name == "expires":
 			h.Set(name, value)
 		case name == "acl":
@@ -88,10 +92,41 @@ func formHeaders(form *postform.Form) http.Header {
 	return h
 }
 
+// refuseUnhonoredFields refuses conditions, which a form cannot have, and fields that another would override.
+func refuseUnhonoredFields(fields map[string]string) error {
+	for name := range fields {
+		if narrows(http.CanonicalHeaderKey(name)) {
+			return unhonored("PostObject", name)
+		}
+	}
+	for _, name := range []string{"acl", "tagging"} {
+		if a, b := fields[name], fields["x-amz-"+name]; a != "" && b != "" && a != b {
+			return invalidArgument(name, a, "The form has both "+name+" and x-amz-"+name+". Send only one.")
+		}
+	}
+	return nil
+}
+
+// limitToLength makes the field Content-Length, which a policy may demand, true of the file.
+func limitToLength(policy *postform.Policy, field string) error {
+	if field == "" {
+		return nil
+	}
+	n, err := strconv.ParseInt(field, 10, 64)
+	if err != nil || n < 0 {
+		return invalidArgument("content-length", field, "The field Content-Length must be the size of the file.")
+	}
+	policy.MinSize, policy.MaxSize = max(policy.MinSize, n), min(policy.MaxSize, n)
+	return nil
+}
+
 // postFile stores the form's file.
 func (q *request) postFile(form *postform.Form, policy *postform.Policy) error {
 	h := q.form
-	if err := refuseUnoffered(post, h); err != nil {
+	if err := refuseUnhonoredFields(form.Fields); err != nil {
+		return err
+	}
+	if err := limitToLength(policy, form.Fields["content-length"]); err != nil {
 		return err
 	}
 	meta, err := q.metadata(h)

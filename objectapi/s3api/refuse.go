@@ -24,11 +24,13 @@ func checkHeaderSize(h http.Header) error {
 	return nil
 }
 
-// refuseUnoffered refuses headers that ask, of whichever operation, for what the
-// gateway does not do: to ignore them would be to promise it.
-func refuseUnoffered(method string, h http.Header) error {
-	for name := range h {
-		if (method == get || method == head) && sse.OfWrites(name) {
+// refuseEncryptionOfReads refuses a GET or HEAD with a header that only a write may have.
+func (q *request) refuseEncryptionOfReads() error {
+	if q.r.Method != get && q.r.Method != head {
+		return nil
+	}
+	for name := range q.r.Header {
+		if sse.OfWrites(name) {
 			return sse.ErrNotApplicable
 		}
 	}

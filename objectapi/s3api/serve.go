@@ -84,13 +84,13 @@ func (q *request) run() error {
 		defer q.g.strangers.Add(-1)
 	}
 	q.safeguards = SafeguardsOf(q.ctx())
-	for _, check := range []func() error{q.checkEndpoint, q.readOrigin, q.readImport, q.authorize, q.checkMigrationRun, q.chargePublic, q.refuseUnhonored} {
+	for _, check := range []func() error{
+		q.checkEndpoint, q.readOrigin, q.readImport, q.authorize, q.checkMigrationRun, q.chargePublic,
+		q.refuseUnhonored, q.refuseEncryptionOfReads,
+	} {
 		if err := check(); err != nil {
 			return q.fail(err)
 		}
-	}
-	if err := refuseUnoffered(q.r.Method, q.r.Header); err != nil {
-		return q.fail(err)
 	}
 	if err := q.op.run(q); err != nil {
 		return q.fail(err)
