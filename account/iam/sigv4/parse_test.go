@@ -86,7 +86,7 @@ func TestSkew(t *testing.T) {
 
 func TestHeaderValues(t *testing.T) {
 	r := &Request{Header: http.Header{"X-Amz-Meta-A": {"  a   b ", "c"}}}
-	v, _ := r.headerValue("x-amz-meta-a")
+	v, _ := r.headerValue("x-amz-meta-a", squeezeSpaces)
 	require.Equal(t, "a b,c", v)
 }
 

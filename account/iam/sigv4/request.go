@@ -28,9 +28,9 @@ type Request struct {
 }
 
 // headerValue returns the canonical value of a header by its lower-case name:
-// values joined by commas, spaces trimmed and runs of them made one. The server
+// values squeezed and joined by commas. The server
 // takes a few headers out of Header; ok is false if the request has none.
-func (r *Request) headerValue(name string) (value string, ok bool) {
+func (r *Request) headerValue(name string, squeeze func(string) string) (value string, ok bool) {
 	switch name {
 	case "host":
 		return r.Host, true
@@ -53,8 +53,11 @@ func (r *Request) headerValue(name string) (value string, ok bool) {
 	return strings.Join(squeezed, ","), len(values) > 0
 }
 
-// squeeze trims spaces and makes each run of them one.
-func squeeze(s string) string {
+// squeezeAll trims white space and makes each run of it one space, as botocore and most SDKs do.
+func squeezeAll(s string) string { return strings.Join(strings.Fields(s), " ") }
+
+// squeezeSpaces is squeezeAll as the SDK for Go has it, which keeps tabs.
+func squeezeSpaces(s string) string {
 	s = strings.TrimSpace(s)
 	if !strings.Contains(s, "  ") {
 		return s
@@ -63,7 +66,7 @@ func squeeze(s string) string {
 }
 
 // appendCanonical appends the canonical request.
-func (r *Request) appendCanonical(dst []byte, signed []string, payload string) []byte {
+func (r *Request) appendCanonical(dst []byte, signed []string, payload string, squeeze func(string) string) []byte {
 	dst = append(dst, r.Method...)
 	dst = append(dst, '\n')
 	dst = uri.AppendEncodedPath(dst, r.Path)
@@ -71,7 +74,7 @@ func (r *Request) appendCanonical(dst []byte, signed []string, payload string) [
 	dst = r.Query.AppendCanonical(dst, "X-Amz-Signature")
 	dst = append(dst, '\n')
 	for _, name := range signed {
-		v, _ := r.headerValue(name)
+		v, _ := r.headerValue(name, squeeze)
 		dst = append(dst, name...)
 		dst = append(dst, ':')
 		dst = append(dst, v...)

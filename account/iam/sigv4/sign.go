@@ -28,7 +28,7 @@ func (k AccessKey) Sign(r *Request, region, service string, now time.Time) {
 		r.Header.Set("X-Amz-Security-Token", k.Token)
 		signed = append(signed, "x-amz-security-token")
 	}
-	canonical := r.appendCanonical(nil, signed, string(Unsigned))
+	canonical := r.appendCanonical(nil, signed, string(Unsigned), squeezeSpaces)
 	signature := hex.EncodeToString(hmacSHA256(signingKey(k.Secret, scope), stringToSign(at, scope.String(), canonical)))
 	r.Header.Set("Authorization", algorithm+" Credential="+k.ID+"/"+scope.String()+
 		", SignedHeaders="+strings.Join(signed, ";")+", Signature="+signature)

@@ -102,11 +102,19 @@ func (c *Claim) readV2Payload(r *Request) error {
 	return c.Payload.validate()
 }
 
+// checkV2Expiry accepts a URL only in the seven days before it expires, since it does not say when it
+// was signed. The signer's clock may be ahead, as in Version 4.
 func (c *Claim) checkV2Expiry(now time.Time) error {
-	if now.Unix() <= c.until {
+	var message string
+	switch {
+	case now.Unix() > c.until:
+		message = "Request has expired"
+	case c.until > now.Add(MaxSkew).Unix()+maxExpires:
+		message = "Expires is more than seven days away. Sign the URL for seven days (604800 seconds) or less."
+	default:
 		return nil
 	}
-	return fail(AccessDenied, "Request has expired").
+	return fail(AccessDenied, message).
 		with("Expires", time.Unix(c.until, 0).UTC().Format(time.RFC3339)).
 		with("ServerTime", now.UTC().Format(time.RFC3339))
 }

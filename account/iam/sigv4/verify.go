@@ -85,15 +85,19 @@ func (c *Claim) Verify(r *Request, keys *Keys, secret string) (*Signer, error) {
 		return nil, fail(AccessDenied, "There were headers present in the request which were not signed").
 			with("HeadersNotSigned", strings.Join(missing, ", "))
 	}
-	canonical := r.appendCanonical(make([]byte, 0, 1024), c.signedHeaders, string(c.Payload))
 	s := &Signer{key: keys.signing(secret, c.Scope), scope: c.Scope.String(), time: c.Time.UTC().Format(timeFormat)}
-	toSign := stringToSign(s.time, s.scope, canonical)
-	s.previous = s.sign(toSign)
-	if !equal(s.previous, c.signature) {
-		return nil, c.mismatch(toSign).
-			with("CanonicalRequest", hiddenValues.ReplaceAllString(string(canonical), "${1}(hidden)"))
+	canonical := make([]byte, 0, 1024)
+	var toSign string
+	for _, squeeze := range [...]func(string) string{squeezeSpaces, squeezeAll} {
+		canonical = r.appendCanonical(canonical[:0], c.signedHeaders, string(c.Payload), squeeze)
+		toSign = stringToSign(s.time, s.scope, canonical)
+		s.previous = s.sign(toSign)
+		if equal(s.previous, c.signature) {
+			return s, nil
+		}
 	}
-	return s, nil
+	return nil, c.mismatch(toSign).
+		with("CanonicalRequest", hiddenValues.ReplaceAllString(string(canonical), "${1}(hidden)"))
 }
 
 // hiddenValues finds a client's own key of encryption and its session's token in a canonical request,
