@@ -42,6 +42,7 @@ type tagList struct {
 type grant struct {
 	Type       string `xml:"Grantee>TypeIdentifier"`
 	Identifier string `xml:"Grantee>Identifier"`
+	Name       string `xml:"Grantee>DisplayName,omitempty" json:"-"` // identifies nobody
 	Permission string `xml:"Permission"`
 }
 
