@@ -210,3 +210,18 @@ func TestUnsignedTrailerBytes(t *testing.T) {
 	resp, _ = e.raw("HEAD", "/trailers/good", nil)
 	require.Empty(t, resp.Header.Get("Content-Encoding"))
 }
+
+// The SDK for Go signs a tab as it is, and botocore as a space.
+func TestATabInAHeaderMayBeSignedAsASpace(t *testing.T) {
+	e := newEnv(t)
+	e.bucket("bkt")
+	const sent = "one\ttwo \t three"
+	for signed, want := range map[string]string{sent: "", "one two three": "", "onetwo three": "SignatureDoesNotMatch"} {
+		req := e.rawRequest(put, "/bkt/k", nil, "X-Amz-Meta-Title", signed)
+		e.sign(req, e.key, "UNSIGNED-PAYLOAD", time.Now())
+		req.Header.Set("X-Amz-Meta-Title", sent)
+		e.requireCode(want, req)
+	}
+	resp, _ := e.raw(head, "/bkt/k", nil)
+	require.Equal(t, sent, resp.Header.Get("X-Amz-Meta-Title"))
+}

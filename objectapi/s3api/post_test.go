@@ -139,3 +139,41 @@ func TestPostCutShort(t *testing.T) {
 		require.Equal(t, 404, resp.StatusCode)
 	}
 }
+
+func TestPostChoosesNoTypePastItsPolicy(t *testing.T) {
+	e := newEnv(t)
+	b := e.bucket("forms")
+	for types, want := range map[string]int{"image/png": 204, "image/png, image/gif": 204, "image/png,text/html": 403, "image/png;a=b, text/html": 403} {
+		resp, body := e.post(b, []byte("x"), anyKey+`, ["starts-with", "$Content-Type", "image/"]`, "key", "up/x", "Content-Type", types)
+		require.Equal(t, want, resp.StatusCode, "%s: %s", types, body)
+	}
+	for condition, want := range map[string]string{"": defaultContentType, `, {"Content-Type": ""}`: defaultContentType, `, ["starts-with", "$Content-Type", ""]`: "text/html"} {
+		f := e.signedForm([]byte("x"), anyKey+condition, "key", "up/x")
+		f.body = bytes.Replace(f.body, []byte("application/octet-stream"), []byte("text/html"), 1)
+		resp, body := e.sendForm(b, f)
+		require.Equal(t, 204, resp.StatusCode, body)
+		resp, _ = e.raw("HEAD", "/forms/up/x", nil)
+		require.Equal(t, want, resp.Header.Get("Content-Type"), condition)
+	}
+}
+
+func TestPostSkipsNoField(t *testing.T) {
+	e := newEnv(t)
+	b := e.bucket("forms")
+	for _, c := range [][]string{ // code, fields
+		{"NotImplemented", "If-None-Match", "*"},
+		{"NotImplemented", "x-amz-expected-bucket-owner", "111111111111"},
+		{"InvalidArgument", "acl", "private", "x-amz-acl", "public-read"},
+		{"InvalidArgument", "tagging", oneTag("a", "1"), "x-amz-tagging", "a=2"},
+		{"EntityTooLarge", "Content-Length", "3"},
+		{"EntityTooSmall", "Content-Length", "5"},
+		{"", "Content-Length", "4"},
+	} {
+		conditions := anyKey
+		for i := 1; i < len(c); i += 2 {
+			conditions += fmt.Sprintf(`, {%q: %q}`, c[i], c[i+1])
+		}
+		_, body := e.post(b, []byte("data"), conditions, append(c[1:], "key", "up/x")...)
+		require.Equal(t, c[0], element(body, "Code"), "%v: %s", c, body)
+	}
+}

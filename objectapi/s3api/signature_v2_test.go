@@ -83,3 +83,12 @@ func TestSignatureV2CanBeTurnedOff(t *testing.T) {
 	_, body := e.sendForm("bkt", makeForm(t, nil, "key", "f", "AWSAccessKeyId", e.key.ID, "policy", "e30=", "signature", signV2(e.key, "e30=")))
 	require.Equal(t, "InvalidRequest", element(body, "Code"))
 }
+
+func TestASignatureV2URLLastsAWeekAtMost(t *testing.T) {
+	e := newEnv(t)
+	e.put(e.bucket("bkt"), "k", []byte("data"))
+	const week = 7 * 24 * time.Hour
+	for life, want := range map[time.Duration]string{week: "", week + time.Hour: "AccessDenied", 5000 * week: "AccessDenied"} {
+		e.requireCode(want, e.rawRequest(get, "/bkt/k?"+queryV2(e.key, get, life, "/bkt/k"), nil))
+	}
+}
