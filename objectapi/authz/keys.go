@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/tls"
 	"math"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -98,9 +99,10 @@ func header(operation, name string) func(*Question) string {
 }
 
 // payload returns what the signature says of the body, which for a presigned URL or a form is in no header.
+// A read has no body, so a policy against unsigned ones does not stop download links.
 func (q *Question) payload() string {
 	switch {
-	case q.Caller != nil && !q.InProcess:
+	case q.Caller != nil && !q.InProcess && q.HTTP.Method != http.MethodGet && q.HTTP.Method != http.MethodHead:
 		return string(q.Caller.Payload)
 	case q.Operation == "PostObject":
 		return ""

@@ -88,8 +88,9 @@ func TestKeysAreSetWithoutTheirHeader(t *testing.T) {
 	alice.cannot("PUT /bkt?ownershipControls", ownershipOf("ObjectWriter"))
 	alice.can("PUT /bkt?ownershipControls", ownershipOf("BucketOwnerPreferred"))
 
-	alice.setPolicy(deny("*", "PutObject", "/*", `"StringEquals":{"s3:x-amz-content-sha256":"UNSIGNED-PAYLOAD"}`))
+	alice.setPolicy(deny("*", "*", "/*", `"StringEquals":{"s3:x-amz-content-sha256":"UNSIGNED-PAYLOAD"}`))
 	alice.presigns = true
+	alice.can("GET /bkt/k?x-id=GetObject", "")
 	alice.cannot("PUT /bkt/k?x-id=PutObject", "other")
 	_, answer := e.post("bkt", []byte("x"), `{"key": "k"}, {"x-amz-content-sha256": "x"}`, "key", "k", "x-amz-content-sha256", "x")
 	require.Equal(t, "AccessDenied", element(answer, "Code"))
