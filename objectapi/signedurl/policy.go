@@ -3,6 +3,7 @@ package signedurl
 import (
 	"bytes"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"net/netip"
 	"strings"
 	"time"
@@ -29,13 +30,13 @@ type moment struct {
 	Seconds *int64 `json:"AWS:EpochTime"`
 }
 
-// parsePolicy refuses a condition that it does not know: to skip it would be to allow more than
-// was signed.
+// parsePolicy refuses a condition that it does not know or that is there twice: to skip it would be to
+// allow more than was signed.
 func parsePolicy(doc []byte) (statement, error) {
 	var p struct{ Statement []statement }
 	d := json.NewDecoder(bytes.NewReader(doc))
 	d.DisallowUnknownFields()
-	if d.Decode(&p) == nil && len(p.Statement) == 1 {
+	if jsontext.Value(doc).IsValid() && d.Decode(&p) == nil && len(p.Statement) == 1 {
 		s := p.Statement[0]
 		if c := s.Condition; c.Before != nil && c.Before.Seconds != nil && (c.After == nil || c.After.Seconds != nil) {
 			return s, nil
