@@ -2,7 +2,6 @@ package s3api
 
 import (
 	"net/http"
-	"strings"
 
 	"github.com/cairn-storage/cairn/objectapi/s3err"
 	"github.com/cairn-storage/cairn/objectapi/sse"
@@ -25,16 +24,14 @@ func checkHeaderSize(h http.Header) error {
 	return nil
 }
 
-// refuseUnoffered refuses headers that ask, of whichever operation, for what the
-// gateway does not do: to ignore them would be to promise it.
-func refuseUnoffered(method string, h http.Header) error {
-	for name := range h {
-		switch {
-		case !strings.HasPrefix(name, "X-Amz-"):
-		case (method == get || method == head) && sse.OfWrites(name):
+// refuseEncryptionOfReads refuses a GET or HEAD with a header that only a write may have.
+func (q *request) refuseEncryptionOfReads() error {
+	if q.r.Method != get && q.r.Method != head {
+		return nil
+	}
+	for name := range q.r.Header {
+		if sse.OfWrites(name) {
 			return sse.ErrNotApplicable
-		case name == "X-Amz-If-Match-Initiated-Time":
-			return notImplemented("The condition x-amz-if-match-initiated-time")
 		}
 	}
 	return nil
