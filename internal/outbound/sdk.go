@@ -29,6 +29,7 @@ func Configure(o *s3.Options) {
 		o.HTTPClient = c.WithTransportOptions(func(t *http.Transport) { t.MaxIdleConnsPerHost = t.MaxIdleConns })
 	}
 	o.HTTPClient = Watch(o.HTTPClient.Do, Stall)
+	o.HTTPSignerV4 = Signer{}
 	o.Retryer = retry.NewStandard(func(r *retry.StandardOptions) {
 		r.MaxAttempts, r.RateLimiter = attempts, ratelimit.None
 		r.Retryables = append([]retry.IsErrorRetryable{retry.NoRetryCanceledError{}, retry.IsErrorRetryableFunc(retryable)}, r.Retryables...)

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
-	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 
 	"github.com/cairn-storage/cairn/internal/outbound"
 )
@@ -22,15 +21,13 @@ type Signed struct {
 	Stall                     time.Duration
 }
 
-var signer = v4.NewSigner(func(o *v4.SignerOptions) { o.DisableURIPathEscaping = true })
-
 // RoundTrip implements http.RoundTripper.
 func (s *Signed) RoundTrip(r *http.Request) (*http.Response, error) {
 	const payload = "UNSIGNED-PAYLOAD"
 	r = r.Clone(r.Context())
 	r.Header.Set("X-Amz-Content-Sha256", payload)
 	key := aws.Credentials{AccessKeyID: s.AccessKey, SecretAccessKey: s.Secret, SessionToken: s.Token}
-	if err := signer.SignHTTP(r.Context(), key, r, payload, "s3", s.Region, time.Now()); err != nil {
+	if err := (outbound.Signer{}).SignHTTP(r.Context(), key, r, payload, "s3", s.Region, time.Now()); err != nil {
 		return nil, err
 	}
 	return outbound.Watch(s.Next.RoundTrip, s.Stall)(r)
