@@ -3,7 +3,6 @@ package iam
 import (
 	"net"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -105,16 +104,7 @@ func (a *asked) Values(key string) []string {
 }
 
 // GlobalKey reports whether a key, in lower case, is one that policies of every service may test.
-func GlobalKey(key string) bool {
-	family, name, _ := strings.Cut(key, "/")
-	return globalKeys[key] != nil || key == "aws:tagkeys" || slices.Contains(absentKeys, key) ||
-		name != "" && (family == "aws:principaltag" || family == "aws:requesttag" || family == "aws:resourcetag")
-}
-
-// absentKeys are of things that Cairn does not have, so no request has them.
-var absentKeys = strings.Fields(`
-	aws:principalorgid aws:principalorgpaths aws:resourceorgid aws:resourceorgpaths aws:sourceorgid aws:sourceorgpaths
-	aws:sourceowner aws:sourcevpc aws:sourcevpce aws:vpcsourceip`)
+func GlobalKey(key string) bool { return policy.GlobalKey(key) }
 
 // globalKeys have one value; "" is none.
 var globalKeys = map[string]func(*asked) string{
@@ -129,6 +119,8 @@ var globalKeys = map[string]func(*asked) string{
 	"aws:calledviafirst":  ofOrigin(func(o *Origin) string { return o.Via }),
 	"aws:calledvialast":   ofOrigin(func(o *Origin) string { return o.Via }),
 	"aws:viaawsservice":   ofCaller(func(a *asked) string { return strconv.FormatBool(a.Origin != nil && a.Origin.Via != "") }),
+
+	"aws:viaawsmcpservice": ofCaller(func(*asked) string { return "false" }),
 
 	"aws:resourceaccount":  (*asked).resourceAccount,
 	"aws:userid":           func(a *asked) string { return a.who.UserID() },

@@ -21,7 +21,7 @@ type ResourcePolicy struct {
 
 // Compile returns the policy for [Request.Policy]. Keep the result.
 func (r *ResourcePolicy) Compile(kind policy.Kind) (*policy.Policy, error) {
-	p, err := policy.Parse(kind, []byte(r.Text))
+	p, err := policy.Load(kind, []byte(r.Text))
 	if err != nil {
 		return nil, &store.Error{Op: "read policy", Kind: store.KindUnknownFormat, Err: err, Hint: "it was accepted by a newer version; upgrade this node"}
 	}

@@ -134,8 +134,12 @@ func (s *simulator) setCaller(c *call, in *simulation, source *entity) (err erro
 	}
 	s.who = &iam.Identity{CanonicalID: c.Who.CanonicalID, DisplayName: c.Who.DisplayName, Principal: p}
 	add := func(to *[]iam.Source, id, kind, document string) {
+		read := policy.Load
+		if kind == "none" { // it comes with the request
+			read = policy.Parse
+		}
 		document, cerr := compact(document)
-		compiled, perr := policy.Parse(policy.OfIdentity, []byte(document))
+		compiled, perr := read(policy.OfIdentity, []byte(document))
 		if perr = cmp.Or(cerr, perr); perr != nil {
 			err = invalidInput("The policy %s cannot be read: %v", id, perr)
 			return

@@ -14,6 +14,9 @@ type condition struct {
 	negated    bool // the request's value must match none of the values, instead of one
 	ifExists   bool
 	null       bool // what is compared is whether the key is absent
+
+	// A condition of a stored policy on an unknown key always has the assumed result.
+	unknown, assumed bool
 }
 
 // quantifier says how many of a key's values in the request must satisfy the operator.
@@ -82,6 +85,9 @@ func (e *evaluation) values(key string) []string {
 }
 
 func (e *evaluation) holds(c *condition) bool {
+	if c.unknown {
+		return c.assumed
+	}
 	got := e.values(c.key)
 	switch {
 	case c.null && len(got) == 0:

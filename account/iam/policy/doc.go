@@ -1,14 +1,14 @@
 // Package policy reads and evaluates policies in the language of AWS IAM.
 //
 // [Parse] is strict, because a statement that is misread fails open: an unknown or
-// repeated element, an unknown operator and a value that is not of its operator's type
-// are errors. It compiles all patterns and values, so that [Policy.Evaluate] parses
-// nothing of the policy.
+// repeated element, an unknown operator, a condition key that Cairn would never set and a
+// value that is not of its operator's type are errors. [Load] reads stored policies. Both
+// compile all patterns and values, so that [Policy.Evaluate] parses nothing of the policy.
 //
-// The package knows no service. Which actions, resources, principals and condition keys
-// exist is for the caller to check ([Policy.Outlines]); what a request's keys are, for its
-// [Context] to say; how the [Decision] combines with ownership and with other policies,
-// for the caller to decide.
+// Of the services, the package knows only the names of their condition keys. Which actions,
+// resources and principals exist is for the caller to check ([Policy.Outlines]); what a
+// request's keys are, for its [Context] to say; how the [Decision] combines with ownership
+// and with other policies, for the caller to decide.
 //
 // An evaluation is bounded in time whatever the policy and the request are: it counts
 // its steps, and one that takes more than any honest policy needs ends in [Deny].

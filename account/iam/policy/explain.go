@@ -49,6 +49,9 @@ func failedCondition(s *statement, context Context) string {
 		if e.holds(c) {
 			continue
 		}
+		if c.unknown {
+			return fmt.Sprintf("%s of %s never holds, as it uses an unsupported key; store the policy again to see which", c.operator, c.key)
+		}
 		if got := context.Values(c.key); len(got) > 0 {
 			return fmt.Sprintf("%s of %s does not hold for %.200q", c.operator, c.key, strings.Join(got, ", "))
 		}

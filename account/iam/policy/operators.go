@@ -143,6 +143,9 @@ func network(text string, _ bool) (value, error) {
 	if err != nil {
 		return value{}, fmt.Errorf("%.80q is not an address or network such as 192.0.2.0/24", text)
 	}
+	if prefix.Addr().Is4In6() && prefix.Bits() >= 96 { // requests from IPv4 clients are compared as IPv4
+		prefix = netip.PrefixFrom(prefix.Addr().Unmap(), prefix.Bits()-96)
+	}
 	return value{
 		narrow: prefix.Bits() >= prefix.Addr().BitLen()/4, // a /8 of IPv4, a /32 of IPv6
 		matches: func(_ *evaluation, s string) bool {

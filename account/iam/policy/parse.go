@@ -32,8 +32,20 @@ const (
 	version2012 = "2012-10-17"
 )
 
-// Parse compiles a policy. Its errors are for the policy's author.
-func Parse(kind Kind, doc []byte) (*Policy, error) {
+// Parse compiles a new policy. Its errors are for the policy's author.
+func Parse(kind Kind, doc []byte) (*Policy, error) { return parse(kind, doc, (*parser).check) }
+
+// Load compiles a stored policy, which an earlier release may have checked less. A condition on a key that
+// [Parse] rejects holds in a Deny and fails in an Allow.
+func Load(kind Kind, doc []byte) (*Policy, error) {
+	return parse(kind, doc, func(s *parser) error {
+		s.failSafe()
+		return nil
+	})
+}
+
+// parse compiles a policy, and calls finish for each statement.
+func parse(kind Kind, doc []byte, finish func(*parser) error) (*Policy, error) {
 	if len(doc) > kind.MaxSize() {
 		return nil, fmt.Errorf("the policy has %d bytes; at most %d are allowed", len(doc), kind.MaxSize())
 	}
@@ -55,7 +67,11 @@ func Parse(kind Kind, doc []byte) (*Policy, error) {
 	p := &Policy{}
 	for i, v := range oneOrMany(statements) {
 		s := parser{kind: kind, variables: version == version2012}
-		if err := s.parse(v); err != nil {
+		err := s.parse(v)
+		if err == nil {
+			err = finish(&s)
+		}
+		if err != nil {
 			return nil, fmt.Errorf("statement %d: %w", i+1, err)
 		}
 		s.Effect, s.Public = s.effect, kind != OfIdentity && s.public()

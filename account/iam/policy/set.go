@@ -53,7 +53,12 @@ func (e *evaluation) applyToSet(s *statement, r *Request) mismatch {
 }
 
 func (c *condition) varies(set *Set) bool {
-	return set.Varies(c.key) || slices.ContainsFunc(c.values, func(v value) bool { return slices.ContainsFunc(v.keys, set.Varies) })
+	return !c.unknown && c.uses(set.Varies)
+}
+
+// uses reports whether the condition's key, or a variable in its values, is one of some keys.
+func (c *condition) uses(among func(key string) bool) bool {
+	return among(c.key) || slices.ContainsFunc(c.values, func(v value) bool { return slices.ContainsFunc(v.keys, among) })
 }
 
 // overlapsARN reports whether p matches some ARN that begins with prefix. It compares part by part,
