@@ -13,11 +13,16 @@ type assumeRoleInput struct {
 	labels
 	mfa
 	ExternalID string `query:"ExternalId" valid:"min=2,max=1224" pattern:"[\\w+=,.@:/-]*"`
+
+	ProvidedContexts []struct{} // rejected
 }
 
 func (s *service) assumeRole(q *access.Request, in *assumeRoleInput) (*assumed, error) {
 	if q.Who.Principal == nil {
 		return nil, denied("Roles may not be assumed by root accounts.")
+	}
+	if len(in.ProvidedContexts) > 0 {
+		return nil, bad("ValidationError", "Cairn does not support ProvidedContexts. Omit it.")
 	}
 	grantor, err := s.confirmCaller(q)
 	if err != nil {
@@ -79,7 +84,7 @@ func (s *service) allowing(q *access.Request, in *assumeRoleInput, session *iam.
 	if in.TokenCode != "" {
 		keys.Set("aws:MultiFactorAuthPresent", "true").Set("aws:MultiFactorAuthAge", "0")
 	}
-	for _, request := range r.requests(q, session, keys) {
+	for _, request := range r.requests(q, in.roleInput, session, keys) {
 		if err := q.Authorize(request); err != nil && request.Owner != q.Who.CanonicalID {
 			return nil, refusal(request.Action)
 		} else if err != nil {

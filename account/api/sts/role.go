@@ -4,6 +4,8 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/cairn-storage/cairn/account/api/access"
@@ -18,6 +20,8 @@ type roleInput struct {
 	DurationSeconds *int   `valid:"min=900,max=43200"`
 	limits
 }
+
+func (in roleInput) lasts() time.Duration { return seconds(in.DurationSeconds, time.Hour) }
 
 // assumed is what all of them answer.
 type assumed struct {
@@ -58,9 +62,10 @@ func (s *service) findRole(ctx context.Context, arn string) (r *role, err error)
 }
 
 // requests returns all that must be allowed for a session of the role. keys are the operation's own.
-func (r *role) requests(q *access.Request, session *iam.Session, keys iam.Keys) (all []iam.Request) {
+func (r *role) requests(q *access.Request, in roleInput, session *iam.Session, keys iam.Keys) (all []iam.Request) {
 	keys = maps.Clone(keys).RequestTags(session.Tags).ResourceTags(r.Tags, "iam").Set("sts:RoleSessionName", session.Name).
 		Set("sts:SourceIdentity", session.SourceIdentity).Set("sts:TransitiveTagKeys", session.Transitive...)
+	keys.Set("sts:DurationSeconds", strconv.Itoa(int(in.lasts().Seconds())))
 	actions := []string{"sts:" + q.Operation}
 	if len(session.Tags) > 0 {
 		actions = append(actions, "sts:TagSession")
@@ -79,7 +84,7 @@ func (r *role) requests(q *access.Request, session *iam.Session, keys iam.Keys) 
 // assume issues a session that is allowed. It lasts as the caller asks, and at most until end, if that
 // is not zero.
 func (s *service) assume(ctx context.Context, r *role, session *iam.Session, in roleInput, end time.Time) (out assumed, err error) {
-	lasts := seconds(in.DurationSeconds, time.Hour)
+	lasts := in.lasts()
 	if lasts > r.MaxSession {
 		return out, bad("ValidationError", "The requested DurationSeconds exceeds the MaxSessionDuration set for this role.")
 	}
@@ -97,15 +102,15 @@ func (s *service) assume(ctx context.Context, r *role, session *iam.Session, in 
 }
 
 // trusting returns a role whose trust policy allows a session that a provider vouches for.
-func (s *service) trusting(q *access.Request, arn string, session *iam.Session, keys iam.Keys) (*role, error) {
-	r, err := s.findRole(q.Context(), arn)
+func (s *service) trusting(q *access.Request, in roleInput, session *iam.Session, keys iam.Keys) (*role, error) {
+	r, err := s.findRole(q.Context(), in.RoleArn)
 	if store.Is(err, store.KindNotFound) {
 		return nil, denied("Not authorized to perform sts:%s", q.Operation)
 	} else if err != nil {
 		return nil, err
 	}
 	q.Call.Touch(r.who.ARN(), r.who.CanonicalID) // the caller has no account: the record is for the role's
-	for _, request := range r.requests(q, session, maps.Clone(keys).Set("aws:FederatedProvider", session.Provider)) {
+	for _, request := range r.requests(q, in, session, maps.Clone(keys).Set("aws:FederatedProvider", session.Provider)) {
 		if !r.trusts(session.Provider, &request) {
 			return nil, denied("Not authorized to perform %s", request.Action)
 		}
@@ -119,6 +124,10 @@ func (r *role) trusts(providerARN string, request *iam.Request) bool {
 	provider := policy.Principal{Type: policy.Federated, Name: providerARN}
 	var nobody *iam.Identity
 	question := &policy.Request{Principals: []policy.Principal{provider}, Action: request.Action, Resource: request.Resource, Context: nobody.Keys(request)}
+	_, issuer, isOIDC := strings.Cut(providerARN, ":oidc-provider/")
+	if isOIDC { // AWS also names some issuers bare, such as accounts.google.com, and a Deny may do so
+		question.Principals = append(question.Principals, policy.Principal{Type: policy.Federated, Name: issuer})
+	}
 	if r.trust.Evaluate(question) != policy.Allow {
 		return false
 	}

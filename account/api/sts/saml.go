@@ -24,22 +24,6 @@ import (
 // attribute begins the names of those that are meant for STS.
 const attribute = "https://aws.amazon.com/SAML/Attributes/"
 
-// attributeKeys are the condition keys of other attributes.
-// Source: https://docs.aws.amazon.com/IAM/latest/UserGuide/id_roles_providers_create_saml_assertions.html#saml-attribute-mapping
-var attributeKeys = map[string]string{
-	"urn:oid:1.3.6.1.4.1.5923.1.1.1.1": "saml:edupersonaffiliation",
-	"urn:oid:1.3.6.1.4.1.5923.1.1.1.3": "saml:edupersonorgdn",
-	"urn:oid:1.3.6.1.4.1.5923.1.1.1.4": "saml:edupersonorgunitdn",
-	"urn:oid:1.3.6.1.4.1.5923.1.1.1.5": "saml:edupersonprimaryaffiliation",
-	"urn:oid:1.3.6.1.4.1.5923.1.1.1.6": "saml:edupersonprincipalname",
-	"urn:oid:1.3.6.1.4.1.5923.1.1.1.7": "saml:edupersonentitlement",
-	"urn:oid:1.3.6.1.4.1.5923.1.1.1.9": "saml:edupersonscopedaffiliation",
-	"urn:oid:2.5.4.3":                  "saml:cn",
-
-	"http://schemas.xmlsoap.org/ws/2005/05/identity/claims/name":         "saml:name",
-	"http://schemas.xmlsoap.org/ws/2005/05/identity/claims/emailaddress": "saml:mail",
-}
-
 type samlInput struct {
 	roleInput
 	PrincipalArn  string `valid:"required,min=20,max=2048"`
@@ -67,10 +51,8 @@ func (s *service) assumeRoleWithSAML(q *access.Request, in *samlInput) (*samlOut
 	session.Provider = p.ARN
 	session.Keys = iam.Keys{}.Set("saml:sub", a.Subject).Set("saml:sub_type", a.SubjectType).Set("saml:namequalifier", qualifier)
 	keys := maps.Clone(session.Keys).Set("saml:aud", a.Recipient).Set("saml:iss", a.Issuer).Set("saml:doc", accountID+"/"+name)
-	for name, key := range attributeKeys {
-		keys.Set(key, a.Attributes[name]...)
-	}
-	r, err := s.trusting(q, in.RoleArn, session, keys)
+	addAttributeKeys(keys, a.Attributes)
+	r, err := s.trusting(q, in.roleInput, session, keys)
 	if err != nil {
 		return nil, err
 	}

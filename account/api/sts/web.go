@@ -2,7 +2,9 @@ package sts
 
 import (
 	"cmp"
+	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -14,10 +16,14 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
+// rolesClaim lists the roles that a token may assume.
+const rolesClaim = "https://aws.amazon.com/roles"
+
 type webIdentityInput struct {
 	roleInput
 	RoleSessionName  string `valid:"required,min=2,max=64" pattern:"[\\w+=,.@-]*"`
 	WebIdentityToken string `valid:"required,min=4,max=20000" audit:"-"`
+	ProviderID       string `query:"ProviderId"`
 }
 
 type webIdentityOutput struct {
@@ -37,7 +43,11 @@ func (s *service) assumeRoleWithWebIdentity(q *access.Request, in *webIdentityIn
 	if err != nil {
 		return nil, err
 	}
-	r, err := s.trusting(q, in.RoleArn, session, session.Keys)
+	keys, err := claimKeys(p, claims, session.Keys)
+	if err != nil {
+		return nil, err
+	}
+	r, err := s.trusting(q, in.roleInput, session, keys)
 	if err != nil {
 		return nil, err
 	}
@@ -50,6 +60,9 @@ func (s *service) verifyToken(q *access.Request, in *webIdentityInput) (*federat
 	accountID, kind, _, ok := iam.SplitARN(in.RoleArn)
 	if !ok || kind != "role" {
 		return nil, nil, bad("ValidationError", "RoleArn is not the ARN of a role.")
+	}
+	if in.ProviderID != "" {
+		return nil, nil, bad("ValidationError", "ProviderId is for OAuth 2.0 access tokens, which Cairn does not support. Omit it, and send an ID token.")
 	}
 	token, err := oidc.Parse(strings.TrimSpace(in.WebIdentityToken))
 	if err != nil {
@@ -71,7 +84,7 @@ func (s *service) verifyToken(q *access.Request, in *webIdentityInput) (*federat
 func webSession(q *access.Request, in *webIdentityInput, p *federation.Provider, c *oidc.Claims) (*iam.Session, error) {
 	tags, transitive, err := c.Tags()
 	source, serr := c.Strings("https://aws.amazon.com/source_identity")
-	roles, rerr := c.Strings("https://aws.amazon.com/roles")
+	roles, rerr := c.Strings(rolesClaim)
 	methods, merr := c.Strings("amr")
 	if err := cmp.Or(err, serr, rerr, merr); err != nil {
 		return nil, err
@@ -88,4 +101,21 @@ func webSession(q *access.Request, in *webIdentityInput, p *federation.Provider,
 	session.Keys = iam.Keys{}.Set(name+":sub", c.Subject).Set(name+":aud", c.ClientID).Set(name+":oaud", c.Audiences...).
 		Set(name+":amr", methods...).Set(name+":email", c.Email()...)
 	return session, nil
+}
+
+// claimKeys returns the condition keys of a trust policy: every claim of the token, and the keys of its
+// session. Those are checked claims, which no claim of a similar name may replace or stand in for.
+func claimKeys(p *federation.Provider, c *oidc.Claims, ofSession iam.Keys) (iam.Keys, error) {
+	claims, err := c.All()
+	if err != nil {
+		return nil, err
+	}
+	_, issuer, _ := federation.OIDC.Split(p.ARN)
+	keys := iam.Keys{}
+	for name, values := range claims {
+		keys[strings.ToLower(issuer)+":"+name] = values
+	}
+	maps.Copy(keys, ofSession)
+	roles, err := c.Strings(rolesClaim) // if there are any, the role is among them
+	return keys.Set("sts:RoleAuthorizedByIdp", strconv.FormatBool(roles != nil)), err
 }

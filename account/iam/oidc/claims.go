@@ -1,6 +1,8 @@
 package oidc
 
 import (
+	"bytes"
+	"fmt"
 	"strings"
 
 	"github.com/go-jose/go-jose/v4/json"
@@ -53,4 +55,38 @@ func (c *Claims) Tags() (tags map[string][]string, transitive []string, err erro
 	}
 	transitive, err = c.Strings(tagsClaim + "/transitive_tag_keys")
 	return tags, append(transitive, nested.Transitive...), err
+}
+
+// All returns the values of every claim as text, by its name in lower case. A list has a value for each
+// element. An object has the names of its members as values, and each member is a claim OBJECT.MEMBER.
+func (c *Claims) All() (map[string][]string, error) {
+	all := map[string][]string{}
+	for name, raw := range c.payload {
+		var value any
+		d := json.NewDecoder(bytes.NewReader(raw))
+		d.UseNumber()
+		err := d.Decode(&value)
+		if err != nil {
+			return nil, invalid("its claims cannot be read")
+		}
+		flatten(all, strings.ToLower(name), value)
+	}
+	return all, nil
+}
+
+func flatten(all map[string][]string, name string, value any) {
+	switch value := value.(type) {
+	case nil:
+	case []any:
+		for _, element := range value {
+			flatten(all, name, element)
+		}
+	case map[string]any:
+		for member, inner := range value {
+			all[name] = append(all[name], member)
+			flatten(all, name+"."+strings.ToLower(member), inner)
+		}
+	default:
+		all[name] = append(all[name], fmt.Sprint(value))
+	}
 }

@@ -2,7 +2,7 @@ package oidc
 
 import (
 	"context"
-	"strings"
+	"fmt"
 	"sync"
 	"time"
 
@@ -42,7 +42,7 @@ func NewVerifier(guard *egress.Guard) *Verifier {
 }
 
 // cacheKey has the thumbprints, since keys that one account's let in are no good for another.
-func (p Provider) cacheKey() string { return p.Issuer + " " + strings.Join(p.Thumbprints, " ") }
+func (p Provider) cacheKey() string { return fmt.Sprintf("%q %q", p.Issuer, p.Thumbprints) }
 
 // open returns the payload of a token that a key of the provider signed.
 func (v *Verifier) open(ctx context.Context, p Provider, signed *jose.JSONWebSignature, now time.Time) ([]byte, error) {
