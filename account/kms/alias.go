@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+	"time"
 
+	"github.com/cairn-storage/cairn/internal/namescan"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -50,6 +52,25 @@ func (s *Service) Aliases(ctx context.Context, owner string) (all []Alias, err e
 	prefix := aliasName(accountOf(owner), aliasPrefix)
 	err = s.each(ctx, store.NameKeyAlias, "", prefix, func(n store.Name) error {
 		all = append(all, Alias{aliasPrefix + n.Name[len(prefix):], n.Owner, n.Created})
+		return nil
+	})
+	return all, err
+}
+
+// keyAliases is the condition key of a key's aliases. They are read from the root group, so only for
+// a policy that tests them.
+const keyAliases = "kms:resourcealiases"
+
+// aliasesTimeout bounds that read for a caller who has no context.
+const aliasesTimeout = 10 * time.Second
+
+// aliases returns the names of an account's key.
+func (k *Key) aliases(ctx context.Context) (all []string, err error) {
+	if k.names == nil {
+		return nil, nil
+	}
+	err = namescan.Each(ctx, k.names, namescan.Query{Kind: store.NameKeyAlias, Owner: k.ID, Page: pageSize}, func(n store.Name) error {
+		all = append(all, strings.TrimPrefix(n.Name, accountOf(k.Owner)+"/"))
 		return nil
 	})
 	return all, err

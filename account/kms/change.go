@@ -107,7 +107,7 @@ func (s *Service) Tidy(ctx context.Context) error {
 	deleted := map[string]bool{}
 	mayDestroy := sync.OnceValue(func() error { return s.mayDestroy(ctx) })
 	err := s.each(ctx, store.NameKey, "", "", func(n store.Name) error {
-		e, err := decodeEntry(n)
+		e, err := s.decode(n)
 		if err == nil && e.State == Deleting && now == 0 {
 			now, err = s.clock(ctx)
 		}
@@ -186,7 +186,7 @@ func (s *Service) change(ctx context.Context, id string, f func(*entry) error) (
 		if err != nil {
 			return Key{}, err
 		}
-		e, err := decodeEntry(n)
+		e, err := s.decode(n)
 		if err == nil && e.State == Deleted {
 			err = noKey(id)
 		}

@@ -78,7 +78,7 @@ func (s *Service) create(ctx context.Context, want Key, alias string) (k Key, fr
 	}
 	n, err := s.names.CreateName(ctx, store.Name{Kind: store.NameKey, Name: e.ID, Owner: e.Owner, Attrs: e.encode()})
 	if fresh = err == nil; fresh || store.Is(err, store.KindExists) {
-		e, err = decodeEntry(n)
+		e, err = s.decode(n)
 	}
 	if err != nil {
 		return Key{}, false, err

@@ -70,6 +70,15 @@ func (k *Key) fits() error {
 	return nil
 }
 
+// decode returns a key whose aliases can be looked up.
+func (s *Service) decode(n store.Name) (*entry, error) {
+	e, err := decodeEntry(n)
+	if err == nil {
+		e.names = s.names
+	}
+	return e, err
+}
+
 func decodeEntry(n store.Name) (*entry, error) {
 	e, ok := &entry{gen: n.Gen}, false
 	switch b := n.Attrs; {

@@ -131,7 +131,7 @@ func (k *Key) permit(ctx context.Context, u Use) error {
 	case k.Owner == "":
 		return nil
 	}
-	r, err := k.Request(u, who, from)
+	r, err := k.request(ctx, u, who, from)
 	if err != nil {
 		return err
 	}
@@ -154,6 +154,12 @@ var shared = append([]string{"GetKeyRotationStatus", "ListGrants", "RevokeGrant"
 
 // Request returns the question that a use of an account's key is to IAM. from may be nil.
 func (k *Key) Request(u Use, who *iam.Identity, from *iam.Origin) (*iam.Request, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), aliasesTimeout)
+	defer cancel()
+	return k.request(ctx, u, who, from)
+}
+
+func (k *Key) request(ctx context.Context, u Use, who *iam.Identity, from *iam.Origin) (*iam.Request, error) {
 	origin := iam.Origin{Time: clustertime.Now(), Secure: true}
 	if from != nil {
 		origin = *from
@@ -161,9 +167,10 @@ func (k *Key) Request(u Use, who *iam.Identity, from *iam.Origin) (*iam.Request,
 	if u.Via != "" {
 		origin.Via, origin.Secure = u.Via+".amazonaws.com", true
 	}
+	keys := &conditions{key: k, use: &u, who: who, region: origin.Region}
 	r := &iam.Request{
 		Action: "kms:" + u.Action, Resource: k.ARN(origin.Region), Owner: k.Owner, PolicyRules: true,
-		Keys: &conditions{k, &u, who, origin.Region}, Origin: &origin,
+		Keys: keys, Origin: &origin,
 	}
 	if who.CanonicalID != k.Owner && !slices.Contains(shared, u.Action) {
 		return r, nil
@@ -175,6 +182,9 @@ func (k *Key) Request(u Use, who *iam.Identity, from *iam.Origin) (*iam.Request,
 	}
 	var err error
 	r.Policy, err = k.Policy()
+	if err == nil && (r.Policy.Tests(keyAliases) || who.Tests(keyAliases)) {
+		keys.aliases, err = k.aliases(ctx)
+	}
 	return r, err
 }
 
@@ -185,6 +195,8 @@ type conditions struct {
 	use    *Use
 	who    *iam.Identity
 	region string
+
+	aliases []string // only if a policy tests them
 }
 
 // ofEveryKey are the condition keys in which Cairn's keys do not differ.
@@ -212,6 +224,10 @@ func (c *conditions) Values(key string) []string {
 		return []string{c.who.AccountID()}
 	case key == "kms:encryptionalgorithm" && takesContext(c.use.Action):
 		return []string{"SYMMETRIC_DEFAULT"}
+	case key == "kms:policyname" && (c.use.Action == "GetKeyPolicy" || c.use.Action == "PutKeyPolicy"):
+		return []string{"default"}
+	case key == keyAliases:
+		return c.aliases
 	case ofEveryKey[key] != nil:
 		return ofEveryKey[key]
 	}

@@ -75,6 +75,7 @@ type Key struct {
 	RootKey string `json:",omitempty"`
 
 	rules *rules
+	names store.Names // nil if the key is not stored yet
 }
 
 // clusterAccount stands for the account in the ARNs of the cluster's keys.
@@ -118,7 +119,7 @@ func (s *Service) Get(ctx context.Context, id string) (Key, error) {
 // Keys lists the keys of an owner ("": all) by id, but for deleted ones.
 func (s *Service) Keys(ctx context.Context, owner string) (keys []Key, err error) {
 	err = s.each(ctx, store.NameKey, owner, "", func(n store.Name) error {
-		e, err := decodeEntry(n)
+		e, err := s.decode(n)
 		if err == nil && e.State != Deleted {
 			keys = append(keys, e.Key)
 		}
@@ -145,7 +146,7 @@ func (s *Service) entry(ctx context.Context, read func(context.Context, store.Na
 	if before != nil && before.gen == n.Gen {
 		return before, nil
 	}
-	e, err := decodeEntry(n)
+	e, err := s.decode(n)
 	if err != nil {
 		return nil, err
 	}
