@@ -39,8 +39,8 @@ func (s *Service) getTrailStatus(q *access.Request, in *nameInput) (*statusOutpu
 }
 
 type selectorLists struct {
-	EventSelectors         []trail.Selector         `json:",omitempty"`
-	AdvancedEventSelectors []trail.AdvancedSelector `json:",omitempty"`
+	EventSelectors         []trail.Selector         `json:",omitempty" members:"known"`
+	AdvancedEventSelectors []trail.AdvancedSelector `json:",omitempty" members:"known"`
 }
 
 type trailNameInput struct {

@@ -54,11 +54,11 @@ type createGrantInput struct {
 	ofKey
 	granted
 	dry
-	Name              string   `valid:"max=256" pattern:"[a-zA-Z0-9:/_-]+"`
-	GranteePrincipal  string   `valid:"required,max=256"`
-	RetiringPrincipal string   `valid:"max=256"`
-	Operations        []string `valid:"required,min=1,max=32"`
-	Constraints       constraints
+	Name              string      `valid:"max=256" pattern:"[a-zA-Z0-9:/_-]+"`
+	GranteePrincipal  string      `valid:"required,max=256"`
+	RetiringPrincipal string      `valid:"max=256"`
+	Operations        []string    `valid:"required,min=1,max=32"`
+	Constraints       constraints `members:"known"`
 
 	RetiringServicePrincipal string
 }

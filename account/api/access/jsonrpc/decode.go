@@ -23,10 +23,11 @@ const (
 	maxSeconds = 253402300799
 )
 
-// decoder reads a document into a structure. Its errors quote nothing of the document.
+// decoder reads a document into a structure. Its errors quote no value of the document.
 type decoder struct {
 	*json.Decoder
-	values int // read so far
+	values int  // read so far
+	closed bool // the current value is in a closed field
 }
 
 func malformed(format string, args ...any) error {
@@ -151,11 +152,16 @@ func (d *decoder) object(v reflect.Value, name string, depth int) (err error) {
 		case !ok:
 			return errSyntax
 		case isKnown:
+			outer := d.closed
+			d.closed = outer || f.closed
 			err = d.value(f.Value, key, depth)
+			d.closed = outer
 		case v.Kind() == reflect.Map:
 			member := reflect.New(v.Type().Elem()).Elem()
 			err = d.value(member, name, depth)
 			v.SetMapIndex(reflect.ValueOf(key).Convert(v.Type().Key()), member)
+		case d.closed:
+			return malformed("%s has no member %.64q, or Cairn does not support it.", name, key)
 		case d.Decode(new(json.RawMessage)) != nil:
 			return errSyntax
 		}

@@ -59,6 +59,9 @@ func plain(v reflect.Value) any {
 type field struct {
 	reflect.Value
 	omitEmpty bool
+	// closed is set by the tag members:"known". Such a field is a restriction, so an unknown member
+	// anywhere in it is rejected, not skipped.
+	closed bool
 }
 
 // fields returns the fields of a structure by their names on the wire, with those of embedded
@@ -68,7 +71,7 @@ func fields(v reflect.Value) map[string]field {
 	for _, f := range reflect.VisibleFields(v.Type()) {
 		name, options, _ := strings.Cut(f.Tag.Get("json"), ",")
 		if member, err := v.FieldByIndexErr(f.Index); err == nil && f.IsExported() && !f.Anonymous && name != "-" {
-			all[cmp.Or(name, f.Name)] = field{member, strings.Contains(options, "omit")}
+			all[cmp.Or(name, f.Name)] = field{member, strings.Contains(options, "omit"), f.Tag.Get("members") == "known"}
 		}
 	}
 	return all
