@@ -12,7 +12,8 @@
 // so that what runs is what was confirmed.
 //
 // Everything a job reads, writes and does is an S3 request of the role that its creator was allowed
-// to pass to it ([Job.Assumes]), or else of the account's root, who then has made it himself.
+// to pass to it. The job fails if that role is deleted. A job that an earlier release accepted with
+// a role that does not exist waits for the role ([Job.Assumes]).
 //
 // # When a gateway dies
 //

@@ -54,7 +54,7 @@ type Job struct {
 	ID      string
 	Creator string // canonical id
 	Request Request
-	Assumes bool   `json:",omitempty"` // it runs as the request's role, not as the creator's root
+	Assumes bool   `json:",omitempty"` // its role existed when it was created, as it now must
 	Digest  string // of the request as it came, to tell a repetition from another with its token
 
 	Status  Status

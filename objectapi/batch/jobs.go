@@ -32,18 +32,15 @@ type Jobs struct {
 }
 
 // Create adds a job and returns its id. The same request with the same token returns the same
-// id and adds nothing. assumes is [Job.Assumes].
-func (s Jobs) Create(ctx context.Context, creator string, r *Request, assumes bool) (id string, err error) {
+// id and adds nothing.
+func (s Jobs) Create(ctx context.Context, creator string, r *Request) (id string, err error) {
 	doc, err := json.Marshal(r)
 	if err != nil {
 		return "", err
 	}
 	j := &Job{
-		Format: rootFormat, ID: IDOf(creator, r.Token), Creator: creator, Request: *r, Assumes: assumes,
+		Format: roleFormat, ID: IDOf(creator, r.Token), Creator: creator, Request: *r, Assumes: true,
 		Digest: fmt.Sprintf("%x", sha256.Sum256(doc)), Status: New, Created: s.Now(),
-	}
-	if assumes {
-		j.Format = roleFormat
 	}
 	n, err := j.entry(0)
 	if err == nil {

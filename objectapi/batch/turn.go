@@ -19,7 +19,7 @@ type turn struct {
 	token       schedule.Token
 	resumed     bool // the turn before did not end in order, and may have left results
 
-	client s3client.Client // acts as the job's role, or as its creator
+	client s3client.Client // acts as the job's role
 	// wanted ends when the job is cancelled: no further task begins.
 	wanted context.Context
 	unwant context.CancelFunc
@@ -38,7 +38,13 @@ func (t *turn) change(ctx context.Context, f func(*Job)) (*Job, error) {
 
 // work does what the job's status asks for. A [*Failure] fails the job; other errors are returned.
 func (t *turn) work(ctx context.Context, j *Job) (err error) {
-	switch t.client, err = t.as(ctx, j); {
+	t.client, err = t.as(ctx, j)
+	waits := !j.Assumes && j.Status != Cancelling && (store.Is(err, store.KindNotFound) || store.Is(err, store.KindDenied))
+	if waits != (j.Reason == awaitingRole) {
+		err = cmp.Or(t.showWaiting(ctx, waits), err)
+	}
+	switch {
+	case waits:
 	case store.Is(err, store.KindNotFound):
 		err = fail("AccessDenied", "The job's account or its role no longer exists.")
 	case store.Is(err, store.KindDenied):
@@ -63,6 +69,20 @@ func (t *turn) work(ctx context.Context, j *Job) (err error) {
 		default:
 			now.Failure = cmp.Or(now.Failure, f)
 			now.become(Failed, t.Jobs.Now())
+		}
+	})
+	return err
+}
+
+const awaitingRole = "The job waits until its role exists and trusts batchoperations.s3.amazonaws.com. Create the role, or cancel the job."
+
+// showWaiting sets or clears the reason that DescribeJob shows.
+func (t *turn) showWaiting(ctx context.Context, waits bool) error {
+	_, err := t.change(ctx, func(j *Job) {
+		if waits {
+			j.Reason = awaitingRole
+		} else if j.Reason == awaitingRole {
+			j.Reason = ""
 		}
 	})
 	return err

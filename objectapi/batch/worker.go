@@ -21,7 +21,7 @@ const (
 	turnTime = 30 * time.Second
 )
 
-// As returns a client that acts as a job's role, or as its creator's root. Errors:
+// As returns a client that acts as a job's role. Errors:
 // [store.KindNotFound] if that is gone, [store.KindDenied] if the role does not trust jobs.
 type As func(ctx context.Context, j *Job) (s3client.Client, error)
 

@@ -17,8 +17,8 @@ type Config struct {
 	// Since is the generation of the bucket from which on it has always had a configuration. Who
 	// stores one sets it.
 	Since uint64 `xml:"since,attr"`
-	// Assumes says that Role replicates, and not the root of the bucket's account. It is set in
-	// the same way, whatever a client has sent.
+	// Assumes says that Role existed when the configuration was stored, as it now must. It is set in
+	// the same way, whatever a client has sent. Without it, a node of 0.3.0 replicates as the account's root.
 	Assumes bool   `xml:"assumes,attr,omitempty"`
 	Role    string `xml:"Role"`
 	Rules   []Rule `xml:"Rule"`

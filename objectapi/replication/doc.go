@@ -13,8 +13,8 @@
 //  4. One command removes the shipment, and with the last one makes the version COMPLETED; or
 //     FAILED, if the destination has refused it.
 //
-// Data is read, and written within the cluster, by S3 requests of the configuration's role, or of
-// the bucket's owner if that has named none which exists ([Config.Assumes]).
+// Data is read, and written within the cluster, by S3 requests of the configuration's role. While
+// that cannot be assumed, the shipments wait.
 //
 // # When something dies in between
 //

@@ -35,8 +35,8 @@ type Job struct {
 	// RowsOf returns a client whose commands bring the rules of a bucket.
 	RowsOf  func(*bucket.Bucket, machine.Cause) (*machine.Client, error)
 	Targets *targets.Registry
-	// As returns a client of this cluster that acts as a role of a bucket's account; "" is its root.
-	As func(ctx context.Context, b *bucket.Bucket, role string) (s3client.Client, error)
+	// As returns a client of this cluster that acts as a role of a bucket's account.
+	As func(b *bucket.Bucket, role string) s3client.Client
 	// Permit reports whether such a role may do an action to a resource that has no policy.
 	Permit  func(ctx context.Context, b *bucket.Bucket, role, action, resource string) (bool, error)
 	Metrics *Metrics
@@ -53,7 +53,7 @@ type run struct {
 	*jobs.Turn
 	bucket   *bucket.Bucket
 	config   *Config         // nil: it was deleted
-	client   s3client.Client // acts as the role, or as the bucket's owner
+	client   s3client.Client // acts as the role
 	commands *machine.Client // under the bucket's rules
 
 	life    context.Context // of the lanes' workers
@@ -111,8 +111,8 @@ func (j *Job) begin(ctx context.Context, b *bucket.Bucket, t *jobs.Turn) (r *run
 	if r.state, err = decodeState(t.State()); err != nil {
 		return nil, err
 	}
-	if r.client, err = j.As(ctx, b, r.config.role()); err != nil {
-		return nil, err
+	if r.config != nil {
+		r.client = j.As(b, r.config.Role)
 	}
 	if r.commands, err = j.RowsOf(b, machine.Cause{}); err != nil {
 		return nil, err

@@ -60,19 +60,15 @@ func Probe(ctx context.Context, t *targets.Target) error {
 // connect returns the link to a destination that answers and can take replicas.
 func (r *run) connect(ctx context.Context, arn string) (*link, error) {
 	to, _ := ParseARN(arn)
-	l := &link{client: r.client, scrub: func(err error) error { return err }, close: func() {}}
-	if to.Target != "" {
-		t, err := OpenTarget(ctx, r.Targets, r.bucket.Owner, to.Target)
-		if err != nil {
-			return nil, err
-		}
-		l = linkTo(t)
+	if to.Target == "" { // it is not asked, which the policies in AWS's guide do not allow a role
+		return &link{Address: to, client: r.client, cairn: true, scrub: func(err error) error { return err }, close: func() {}}, nil
 	}
+	t, err := OpenTarget(ctx, r.Targets, r.bucket.Owner, to.Target)
+	if err != nil {
+		return nil, err
+	}
+	l := linkTo(t)
 	l.Address = to
-	if to.Target == "" && r.config.role() != "" { // the policies in AWS's guide do not let a role ask
-		l.cairn = true
-		return l, nil
-	}
 	if err := l.ask(ctx); err != nil {
 		l.close()
 		return nil, l.scrub(fmt.Errorf("GetBucketVersioning: %w", err))

@@ -49,7 +49,7 @@ func (l *lane) send(ctx context.Context, s machine.Shipment) error {
 	}
 	switch {
 	case rule != nil:
-		err = l.transfer(ctx, rule, &s, v)
+		err = l.config.hold(l.transfer(ctx, rule, &s, v))
 	case v != nil && s.Data:
 		// A batch job may have queued it under a configuration that this run has not seen.
 		err = cmp.Or(l.Buckets.CheckCurrent(ctx, l.bucket), error(&refusal{"SrcReplicationConfigurationChanged", errors.New("no rule sends it any more")}))

@@ -17,11 +17,11 @@ func (q *request) createJob() error {
 	if err != nil {
 		return err
 	}
-	assumes, err := q.passRole(q.g.batchDeputy(q.owner(), batch.IDOf(q.owner(), r.Token), r.RoleArn))
+	err = q.passRole(q.g.batchDeputy(q.owner(), batch.IDOf(q.owner(), r.Token), r.RoleArn))
 	if err != nil {
 		return err
 	}
-	id, err := q.g.batch.Jobs.Create(q.ctx(), q.owner(), r, assumes)
+	id, err := q.g.batch.Jobs.Create(q.ctx(), q.owner(), r)
 	if err != nil {
 		return err
 	}

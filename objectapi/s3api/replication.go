@@ -26,10 +26,11 @@ func checkReplication(q *request, now *bucket.Bucket, c *replication.Config) err
 	if !keepsVersions(now) {
 		return invalidRequest("Versioning must be 'Enabled' on the bucket to apply a replication configuration")
 	}
-	var err error
-	if c.Assumes, err = q.passRole(q.g.replicationDeputy(now, c.Role)); err != nil {
+	err := q.passRole(q.g.replicationDeputy(now, c.Role))
+	if err != nil {
 		return err
 	}
+	c.Assumes = true
 	for _, arn := range c.Destinations() {
 		if err := q.checkDestination(q.ctx(), arn); err != nil {
 			return err

@@ -20,7 +20,7 @@ import (
 // ReplicationMetrics returns those of the replication that this gateway runs.
 func (g *Gateway) ReplicationMetrics() *replication.Metrics { return g.observer.replicas }
 
-// startCopiers starts replication and batch jobs, the work that is done in an account's name.
+// startCopiers starts replication and batch jobs, the work that runs as a role.
 func (g *Gateway) startCopiers(cfg *Config) {
 	g.replicator = &replication.Job{
 		Buckets: g.buckets, Objects: g.objects, RowsOf: g.rowsOf, Targets: cfg.Targets, Metrics: g.observer.replicas,
@@ -55,7 +55,11 @@ func (d *deputy) origin() *iam.Origin {
 }
 
 func (d *deputy) assume(ctx context.Context) (*iam.Identity, error) {
-	return d.g.iam.AssumeAsService(ctx, d.ServiceCall, d.origin(), d.role, d.session)
+	who, err := d.g.iam.AssumeAsService(ctx, d.ServiceCall, d.origin(), d.role, d.session)
+	if store.Is(err, store.KindNotFound) {
+		err = &store.Error{Op: "assume role", Kind: store.KindNotFound, Resource: d.role, Hint: "create the role in this account, or name another"}
+	}
+	return who, err
 }
 
 // RoundTrip implements http.RoundTripper.
@@ -70,43 +74,29 @@ func (d *deputy) RoundTrip(r *http.Request) (*http.Response, error) {
 	return (&transport{g: d.g, who: who, replicates: d.Principal == iam.S3Service}).RoundTrip(r)
 }
 
-// passRole checks that the caller may have a service work as a role, and reports whether it will.
-// It will not if the account's root names what is no role of the account: the work is then done
-// as that root.
-func (q *request) passRole(d *deputy) (assumed bool, err error) {
+// passRole checks that the caller may have a service work as a role, and that the service can assume it.
+func (q *request) passRole(d *deputy) error {
 	if q.owner() != d.SourceOwner {
-		return false, s3err.Msg(s3err.AccessDenied, "A role can be passed only within its account.")
+		return s3err.Msg(s3err.AccessDenied, "A role can be passed only within its account.")
 	}
 	who, from := q.Caller()
-	if err = q.g.iam.PassRole(q.ctx(), who, from, d.role, d.ServiceCall); err == nil {
+	err := q.g.iam.PassRole(q.ctx(), who, from, d.role, d.ServiceCall)
+	if err == nil {
 		_, err = d.assume(q.ctx())
 	}
 	switch e, _ := errors.AsType[*store.Error](err); {
-	case store.Is(err, store.KindNotFound) && who.Principal == nil:
-		return false, nil
 	case store.Is(err, store.KindNotFound):
-		return false, invalidRequest("The account has no role %.200q.", d.role)
+		return invalidRequest("The account %s has no role %.200q. Create one that trusts %s with `aws iam create-role`, and name its ARN.",
+			iam.AccountID(d.SourceOwner), d.role, d.Principal)
 	case store.ReasonOf(err) == iam.ReasonUnauthorized:
-		return false, s3err.Msg(s3err.AccessDenied, e.Err.Error())
+		return s3err.Msg(s3err.AccessDenied, e.Err.Error())
 	}
-	return true, err
-}
-
-// rootClient returns a client that acts as the root of an account.
-func (g *Gateway) rootClient(ctx context.Context, canonicalID string) (s3client.Client, error) {
-	a, err := g.iam.Find(ctx, canonicalID)
-	if err == nil && a.CanonicalID != canonicalID { // somebody's name
-		err = &store.Error{Op: "find account", Kind: store.KindNotFound, Resource: canonicalID}
-	}
-	return s3client.Client{Transport: g.Transport(&iam.Identity{CanonicalID: canonicalID, DisplayName: a.Name})}, err
+	return err
 }
 
 // replicationClient implements [replication.Job.As]. While the role cannot be assumed, versions wait.
-func (g *Gateway) replicationClient(ctx context.Context, b *bucket.Bucket, role string) (s3client.Client, error) {
-	if role == "" {
-		return g.rootClient(ctx, b.Owner)
-	}
-	return s3client.Client{Transport: g.replicationDeputy(b, role)}, nil
+func (g *Gateway) replicationClient(b *bucket.Bucket, role string) s3client.Client {
+	return s3client.Client{Transport: g.replicationDeputy(b, role)}
 }
 
 // permitReplica implements [replication.Job.Permit].
@@ -118,9 +108,6 @@ func (g *Gateway) permitReplica(ctx context.Context, b *bucket.Bucket, role, act
 
 // batchClient implements [batch.As].
 func (g *Gateway) batchClient(ctx context.Context, j *batch.Job) (s3client.Client, error) {
-	if !j.Assumes {
-		return g.rootClient(ctx, j.Creator)
-	}
 	d := g.batchDeputy(j.Creator, j.ID, j.Request.RoleArn)
 	_, err := d.assume(ctx)
 	return s3client.Client{Transport: d}, err
