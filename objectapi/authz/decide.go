@@ -32,6 +32,9 @@ func (q *Question) Decide() (Answer, error) {
 		q.asked.Policy = p.compiled
 	}
 	answer := q.askIAM()
+	if answer == Denied && q.Action == GetForReplication {
+		answer = q.askAsPlainRead()
+	}
 	if q.err != nil {
 		return Denied, q.err
 	}
