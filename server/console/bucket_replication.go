@@ -67,16 +67,13 @@ func (v *visit) showReplication() (any, error) {
 func addReplicationRule(v *visit) (*action, error) {
 	now, err := v.replication()
 	role := aws.ToString(now.Role)
-	if v.who.Principal == nil { // a root user may name a role that does not exist
-		role = cmp.Or(role, "arn:aws:iam::"+v.who.AccountID()+":role/replication")
-	}
 	return &action{title: "Add a replication rule", back: v.toBucketSettings(), intro: ui.P("Both buckets need versioning."), fields: []ui.Field{
 		needed("id", "Name of the rule", ""),
 		needed("destination", "Destination", "A bucket of this cluster, or TARGET/BUCKET for a store that an operator has added as a target."),
 		line("prefix", "Prefix", "Leave it empty for all objects."),
 		toggle("existing", "Also copy the objects that exist", "", true),
 		toggle("markers", "Copy delete markers", "An object that is deleted here then appears deleted there too.", false),
-		filled(needed("role", "Role", "All of the bucket’s rules run as this role, which must trust s3.amazonaws.com."), role),
+		filled(needed("role", "Role", "The ARN of the role that all of the bucket’s rules run as. It must exist, trust s3.amazonaws.com, and be allowed to read this bucket and replicate to the destination."), role),
 	}, plan: func(in *input) step {
 		destination := strings.TrimPrefix(in.required("destination"), "s3://")
 		if !strings.HasPrefix(destination, "arn:") {
