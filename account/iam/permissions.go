@@ -59,7 +59,7 @@ func prepareManaged(n store.Name) (*Source, error) {
 // compile reads a policy that was accepted once. Failing to is an error, not an empty policy:
 // it may have denied.
 func compile(name, document string) (*Source, error) {
-	p, err := policy.Load(policy.OfIdentity, []byte(document))
+	p, err := policy.ParseStored(policy.OfIdentity, []byte(document))
 	if err != nil {
 		return nil, &store.Error{Op: "read policy", Kind: store.KindUnknownFormat, Resource: name, Err: err, Hint: "it was accepted by a newer version; upgrade this node"}
 	}

@@ -21,7 +21,7 @@ type ResourcePolicy struct {
 
 // Compile returns the policy for [Request.Policy]. Keep the result.
 func (r *ResourcePolicy) Compile(kind policy.Kind) (*policy.Policy, error) {
-	p, err := policy.Load(kind, []byte(r.Text))
+	p, err := policy.ParseStored(kind, []byte(r.Text))
 	if err != nil {
 		return nil, &store.Error{Op: "read policy", Kind: store.KindUnknownFormat, Err: err, Hint: "it was accepted by a newer version; upgrade this node"}
 	}
@@ -37,7 +37,7 @@ const maxPrincipals = 500
 // NewResourcePolicy reads a policy. The accounts, users and roles that it names must exist, since
 // a mistake in a Deny would else go unnoticed. Error: [store.KindInvalid] with [ReasonMalformedPolicy].
 func (s *Service) NewResourcePolicy(ctx context.Context, kind policy.Kind, text string) (*ResourcePolicy, error) {
-	p, err := policy.Parse(kind, []byte(text))
+	p, err := policy.ParseNew(kind, []byte(text))
 	if err != nil {
 		return nil, malformedPolicy(err)
 	}

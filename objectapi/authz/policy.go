@@ -92,7 +92,7 @@ func NewPolicy(ctx context.Context, principals *iam.Service, text []byte, bucket
 
 // CheckPolicy is the check of [NewPolicy] for a text that names no principals.
 func CheckPolicy(text []byte, bucketName string) error {
-	p, err := policy.Parse(policy.OfBucket, text)
+	p, err := policy.ParseNew(policy.OfBucket, text)
 	if err != nil {
 		return err
 	}

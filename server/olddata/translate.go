@@ -145,7 +145,7 @@ func encode(statements []statement) (*iam.ResourcePolicy, error) {
 	if len(text) > catalog.MaxPolicy {
 		return nil, fmt.Errorf("it would have %d bytes, and may have %d", len(text), catalog.MaxPolicy)
 	}
-	_, err = policy.Load(policy.OfFilesystem, text)
+	_, err = policy.Parse(policy.OfFilesystem, text)
 	return &iam.ResourcePolicy{Text: string(text)}, err
 }
 

@@ -35,7 +35,7 @@ func identityDocument(document string, limit int) (string, error) {
 	if size(document) > limit {
 		return "", overQuota("PolicySize", limit)
 	}
-	p, err := policy.Parse(policy.OfIdentity, []byte(document))
+	p, err := policy.ParseNew(policy.OfIdentity, []byte(document))
 	if err != nil {
 		return "", malformed("%v", err)
 	}

@@ -134,9 +134,9 @@ func (s *simulator) setCaller(c *call, in *simulation, source *entity) (err erro
 	}
 	s.who = &iam.Identity{CanonicalID: c.Who.CanonicalID, DisplayName: c.Who.DisplayName, Principal: p}
 	add := func(to *[]iam.Source, id, kind, document string) {
-		read := policy.Load
+		read := policy.ParseStored
 		if kind == "none" { // it comes with the request
-			read = policy.Parse
+			read = policy.ParseNew
 		}
 		document, cerr := compact(document)
 		compiled, perr := read(policy.OfIdentity, []byte(document))

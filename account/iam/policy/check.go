@@ -133,7 +133,7 @@ func (p *parser) issuers() (all []string) {
 	return all
 }
 
-// failSafe rewrites a stored statement that tests keys which [Parse] rejects. Their values are unknown,
+// failSafe rewrites a stored statement that tests keys which [ParseNew] rejects. Their values are unknown,
 // so a Deny applies as if they matched, and an Allow does not apply.
 func (p *parser) failSafe() {
 	unknown := func(key string) bool { return p.checkKey(key) != nil }

@@ -1,9 +1,10 @@
 // Package policy reads and evaluates policies in the language of AWS IAM.
 //
 // [Parse] is strict, because a statement that is misread fails open: an unknown or
-// repeated element, an unknown operator, a condition key that Cairn would never set and a
-// value that is not of its operator's type are errors. [Load] reads stored policies. Both
-// compile all patterns and values, so that [Policy.Evaluate] parses nothing of the policy.
+// repeated element, an unknown operator and a value that is not of its operator's type
+// are errors. It compiles all patterns and values, so that [Policy.Evaluate] parses
+// nothing of the policy. [ParseNew] also rejects condition keys that Cairn never sets,
+// and [ParseStored] makes those of a stored policy fail safe.
 //
 // Of the services, the package knows only the names of their condition keys. Which actions,
 // resources and principals exist is for the caller to check ([Policy.Outlines]); what a

@@ -32,12 +32,18 @@ const (
 	version2012 = "2012-10-17"
 )
 
-// Parse compiles a new policy. Its errors are for the policy's author.
-func Parse(kind Kind, doc []byte) (*Policy, error) { return parse(kind, doc, (*parser).check) }
+// Parse compiles a policy by the grammar alone. Its errors are for the policy's author.
+func Parse(kind Kind, doc []byte) (*Policy, error) {
+	return parse(kind, doc, func(*parser) error { return nil })
+}
 
-// Load compiles a stored policy, which an earlier release may have checked less. A condition on a key that
-// [Parse] rejects holds in a Deny and fails in an Allow.
-func Load(kind Kind, doc []byte) (*Policy, error) {
+// ParseNew is [Parse] for a policy that is to be stored. It also rejects what no request could match,
+// such as a condition key that Cairn never sets.
+func ParseNew(kind Kind, doc []byte) (*Policy, error) { return parse(kind, doc, (*parser).check) }
+
+// ParseStored is [Parse] for a stored policy, which an earlier release may have checked less. A condition
+// on a key that [ParseNew] rejects holds in a Deny and fails in an Allow.
+func ParseStored(kind Kind, doc []byte) (*Policy, error) {
 	return parse(kind, doc, func(s *parser) error {
 		s.failSafe()
 		return nil

@@ -134,7 +134,7 @@ func identityPolicy(text []byte, renamed map[string]string, note func(string)) (
 		return nil, err
 	}
 	check := func(doc []byte) error {
-		_, err := policy.Parse(policy.OfIdentity, doc)
+		_, err := policy.ParseNew(policy.OfIdentity, doc)
 		return err
 	}
 	var kept []statement
