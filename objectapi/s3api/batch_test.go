@@ -67,8 +67,8 @@ func (s *batchPeer) stored(spec, content string) string {
 
 func (s *batchPeer) request(operation string, more ...string) string {
 	s.made++
-	return fmt.Sprintf(`<CreateJobRequest xmlns="%s"><Operation>%s</Operation><ClientRequestToken>%d</ClientRequestToken><RoleArn>arn:r</RoleArn>%s</CreateJobRequest>`,
-		controlNamespace, operation, s.made, strings.Join(more, ""))
+	return fmt.Sprintf(`<CreateJobRequest xmlns="%s"><Operation>%s</Operation><ClientRequestToken>%d</ClientRequestToken><RoleArn>%s</RoleArn>%s</CreateJobRequest>`,
+		controlNamespace, operation, s.made, s.role, strings.Join(more, ""))
 }
 
 func (s *batchPeer) call(method, path, body string) string {

@@ -13,6 +13,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/iamtest"
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/internal/egress"
@@ -27,6 +29,7 @@ type peer struct {
 	cfg   Config
 	ahead atomic.Int64 // nanoseconds
 	token string       // that targets send with its key
+	role  string       // of alice, which may do everything for replication and batch jobs
 }
 
 func newPeer(t testing.TB, change ...func(*Config)) *peer {
@@ -41,6 +44,7 @@ func newPeer(t testing.TB, change ...func(*Config)) *peer {
 		s.cfg = *c
 	})
 	s.mem.SetClock(s.now)
+	s.role = s.world().Role("alice", trusting(iam.S3Service, iam.BatchService), iamtest.Inline(iamtest.All))
 	return s
 }
 
@@ -104,8 +108,8 @@ func toBucket(arn string, more ...string) string {
 		"<Destination><Bucket>" + arn + "</Bucket></Destination>" + strings.Join(more, "")
 }
 
-func replicationOf(rules ...string) string {
-	doc := "<ReplicationConfiguration><Role>arn:aws:iam::1:role/r</Role>"
+func replicationAs(role string, rules ...string) string {
+	doc := "<ReplicationConfiguration><Role>" + role + "</Role>"
 	for i, r := range rules {
 		doc += fmt.Sprintf("<Rule><Priority>%d</Priority>%s</Rule>", i, r)
 	}
@@ -114,7 +118,7 @@ func replicationOf(rules ...string) string {
 
 func (s *peer) replicate(bucket string, rules ...string) {
 	s.t.Helper()
-	s.must(put, "/"+bucket+"?replication", replicationOf(rules...))
+	s.must(put, "/"+bucket+"?replication", replicationAs(s.role, rules...))
 }
 
 // connect registers another peer as a target. Its requests pass through, which may be nil.

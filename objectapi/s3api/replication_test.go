@@ -33,7 +33,7 @@ func TestReplicationIsConfiguredOnVersionedBuckets(t *testing.T) {
 	s.bucket("src")
 	refused := func(arn, why string) {
 		t.Helper()
-		resp, doc := s.try(put, "/src?replication", replicationOf(toBucket(arn)))
+		resp, doc := s.try(put, "/src?replication", replicationAs(s.role, toBucket(arn)))
 		require.Equal(t, http.StatusBadRequest, resp.StatusCode)
 		require.Contains(t, doc, why)
 	}
@@ -149,7 +149,7 @@ func TestRulesChooseByFilterAndPriority(t *testing.T) {
 		require.Equal(t, want, class(copyIn("dst", path))+","+class(copyIn("other", path))+","+s.statusOf(v), path)
 	}
 
-	s.must(put, "/src?replication", "<ReplicationConfiguration><Role>arn:r</Role><Rule><Prefix>a</Prefix><Status>Enabled</Status>"+
+	s.must(put, "/src?replication", "<ReplicationConfiguration><Role>"+s.role+"</Role><Rule><Prefix>a</Prefix><Status>Enabled</Status>"+
 		"<Destination><Bucket>"+toDst+"</Bucket></Destination></Rule></ReplicationConfiguration>")
 	s.must(remove, "/src/a/1", "")
 	s.drained("src")

@@ -1,7 +1,6 @@
 package s3api
 
 import (
-	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -13,12 +12,8 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-func trusting(service string) string {
-	return fmt.Sprintf(`{"Statement":{"Effect":"Allow","Action":"sts:AssumeRole","Principal":{"Service":%q}}}`, service)
-}
-
-func replicationAs(role string, rules ...string) string {
-	return strings.Replace(replicationOf(rules...), "arn:aws:iam::1:role/r", role, 1)
+func trusting(services ...string) string {
+	return `{"Statement":{"Effect":"Allow","Action":"sts:AssumeRole","Principal":{"Service":["` + strings.Join(services, `","`) + `"]}}}`
 }
 
 // readsSource is the source's part of the policy in AWS's guide, for the keys below open/.
@@ -36,7 +31,7 @@ func TestOnlyWhoMayPassARoleSetsWorkersGoing(t *testing.T) {
 			return a.do("PUT /src?replication", replicationAs(role, rule))
 		},
 		iam.BatchService: func(a actor, role string) (*http.Response, string) {
-			return a.do("POST "+controlPrefix+"jobs", strings.Replace(s.request(untag, manifest), "arn:r", role, 1), accountHeader, s.account(s.key))
+			return a.do("POST "+controlPrefix+"jobs", strings.Replace(s.request(untag, manifest), s.role, role, 1), accountHeader, s.account(s.key))
 		},
 	} {
 		answers := func(want string, a actor, role string) {
@@ -53,12 +48,14 @@ func TestOnlyWhoMayPassARoleSetsWorkersGoing(t *testing.T) {
 		answers("AccessDenied", s.member("alice", may("s3:*", "*")), role)
 		answers("AccessDenied", admin, strings.Replace(other, "/nAROA", "/naroa", 1))
 		answers("AccessDenied", admin, w.Role("alice", "", iamtest.Inline())) // which does not trust the service
-		answers("InvalidRequest", admin, role+"-absent")                      // which would run as the root
+		answers("InvalidRequest", admin, role+"-absent")
 		answers("InvalidRequest", admin, w.Role("bob", trusting(service), iamtest.Inline()))
-		answers("", s.actor(s.key), role+"-absent")
+		for _, absent := range []string{role + "-absent", "arn:r", "arn:aws:iam::000000000000:role/r", iam.RootARN(s.account(s.key))} {
+			answers("InvalidRequest", s.actor(s.key), absent)
+		}
 	}
 	s.must(put, "/src?policy", strings.ReplaceAll(policyOf(allow("bob", "*", "*")), "bkt", "src"))
-	s.as(w.Root("bob")).cannot("PUT /src?replication", replicationOf(rule))
+	s.as(w.Root("bob")).cannot("PUT /src?replication", replicationAs(s.role, rule))
 }
 
 // RP-1.
@@ -107,7 +104,7 @@ func TestBatchTasksHaveTheRightsOfTheRole(t *testing.T) {
 	s.write("/src/secret", "x")
 	role := s.world().Role("alice", trusting(iam.BatchService), iamtest.Inline(may("s3:GetObject", "arn:aws:s3:::jobs/*"), may("s3:PutObjectTagging", "arn:aws:s3:::src/open")))
 	create := func() string {
-		doc := strings.Replace(s.request(tagWith("v"), s.manifest("src,open,\nsrc,secret,")), "arn:r", role, 1)
+		doc := strings.Replace(s.request(tagWith("v"), s.manifest("src,open,\nsrc,secret,")), s.role, role, 1)
 		return element(s.member("alice", iamtest.All).can("POST "+controlPrefix+"jobs", doc, accountHeader, s.account(s.key)), "JobId")
 	}
 	id := create()

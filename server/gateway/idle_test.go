@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/iamtest"
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/account/monitor/metric"
 	"github.com/cairn-storage/cairn/account/table"
@@ -65,6 +66,7 @@ func (s *countingStore) ListNames(ctx context.Context, kind store.NameKind, owne
 type services struct {
 	store   *countingStore
 	owner   string
+	role    string // for replication
 	s3      s3client.Client
 	volumes *Volumes
 	files   *Files
@@ -82,6 +84,8 @@ func simulateServices(t *testing.T, f func(*testing.T, *services)) {
 		alice, err := users.CreateAccount(t.Context(), "alice")
 		require.NoError(t, err)
 		s := &services{store: st, owner: alice.CanonicalID}
+		const trust = `{"Statement":{"Effect":"Allow","Action":"sts:AssumeRole","Principal":{"Service":"s3.amazonaws.com"}}}`
+		s.role = iamtest.World{T: t, Names: st, IAM: users}.Role("alice", trust, iamtest.Inline(iamtest.All))
 		s.volumes, err = StartVolumes(VolumesConfig{Store: st, Keys: keys, Journals: memstore.NewJournals(1, 1, 1), Peers: peers, IAM: users, Logger: log, Requests: log})
 		require.NoError(t, err)
 		defer s.volumes.Close()
@@ -162,7 +166,7 @@ func TestIdleResourcesCostNothingForADay(t *testing.T) {
 			s.put(t, name, "", "", "")
 			s.put(t, name, "", "versioning", `<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>`)
 			if i > 0 {
-				s.put(t, name, "", "replication", `<ReplicationConfiguration><Role>arn:aws:iam::123456789012:role/none</Role><Rule><Status>Enabled</Status><Prefix></Prefix>
+				s.put(t, name, "", "replication", `<ReplicationConfiguration><Role>`+s.role+`</Role><Rule><Status>Enabled</Status><Prefix></Prefix>
 					<Destination><Bucket>arn:aws:s3:::idle-0</Bucket></Destination></Rule></ReplicationConfiguration>`)
 			}
 			s.put(t, name, name, "", "data")

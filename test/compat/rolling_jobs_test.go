@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -145,13 +146,17 @@ func (w *backgroundWork) configure() {
 	w.t.Cleanup(hook.Close)
 	w.run(w.t, "target", "add", "hook", "webhook", hook.URL)
 	w.account = element(w.form("sts", "Version=2011-06-15&Action=GetCallerIdentity"), "Account")
+	const trust = `{"Statement": {"Effect": "Allow", "Action": "sts:AssumeRole",
+		"Principal": {"Service": ["s3.amazonaws.com", "batchoperations.s3.amazonaws.com"]}}}`
+	w.form("iam", "Action=CreateRole&RoleName=background&AssumeRolePolicyDocument="+url.QueryEscape(trust))
+	w.form("iam", "Action=AttachRolePolicy&RoleName=background&PolicyArn=arn:aws:iam::aws:policy/AmazonS3FullAccess")
 	for _, bucket := range []string{"/source", "/copies", "/reports"} {
 		w.put(bucket, "")
 		w.put(bucket+"?versioning", `<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>`)
 	}
 	w.put("/reports?policy", `{"Statement": {"Effect": "Allow", "Principal": {"Service": ["s3.amazonaws.com", "cloudtrail.amazonaws.com"]},
 		"Action": "s3:PutObject", "Resource": "arn:aws:s3:::reports/*"}}`)
-	w.put("/source?replication", `<ReplicationConfiguration><Role>arn:aws:iam::123456789012:role/none</Role><Rule><Status>Enabled</Status><Prefix>kept/</Prefix>
+	w.put("/source?replication", `<ReplicationConfiguration><Role>`+w.role()+`</Role><Rule><Status>Enabled</Status><Prefix>kept/</Prefix>
 		<Destination><Bucket>arn:aws:s3:::copies</Bucket></Destination></Rule></ReplicationConfiguration>`)
 	w.put("/source?notification", `<NotificationConfiguration><QueueConfiguration><Queue>arn:aws:sqs:::hook</Queue>
 		<Event>s3:ObjectCreated:*</Event><Event>s3:ObjectRestore:Completed</Event></QueueConfiguration></NotificationConfiguration>`)
@@ -169,6 +174,8 @@ func (w *backgroundWork) configure() {
 	w.run(w.t, "fs", "replicate", "home", "--to", "replica")
 }
 
+func (w *backgroundWork) role() string { return "arn:aws:iam::" + w.account + ":role/background" }
+
 func (w *backgroundWork) home() client.Filesystem {
 	return decode[client.Filesystem](w.t, w.retry(w.t, "fs", "show", "home", "--json"))
 }
@@ -182,7 +189,7 @@ func (w *backgroundWork) startBatch(stage string) string {
 	etag := element(w.get("/reports?prefix="+stage), "ETag")
 	const jobs = "/v20180820/jobs"
 	reply := w.must("s3", http.MethodPost, jobs, `<CreateJobRequest xmlns="http://awss3control.amazonaws.com/doc/2018-08-20/">
-		<Operation><S3DeleteObjectTagging/></Operation><ClientRequestToken>`+stage+`</ClientRequestToken><RoleArn>arn:r</RoleArn>
+		<Operation><S3DeleteObjectTagging/></Operation><ClientRequestToken>`+stage+`</ClientRequestToken><RoleArn>`+w.role()+`</RoleArn>
 		<Manifest><Spec><Format>S3BatchOperations_CSV_20180820</Format><Fields><member>Bucket</member><member>Key</member></Fields></Spec>
 		<Location><ObjectArn>arn:aws:s3:::reports/`+stage+`</ObjectArn><ETag>`+etag+`</ETag></Location></Manifest></CreateJobRequest>`,
 		"X-Amz-Account-Id", w.account)

@@ -67,7 +67,10 @@ func testReplicateTo(t *testing.T, c *testproc.Cluster, other caller) {
 	require.NoError(t, os.WriteFile(secrets, []byte("access_key=admin\nsecret_key="+other.keys.SecretAccessKey+"\n"), 0o600))
 	_, err := c.Node("a1").Cairn(t.Context(), "target", "add", "other", "s3", other.url, "--secrets", secrets)
 	require.NoError(t, err)
-	root.s3(http.MethodPut, "/primary?replication", `<ReplicationConfiguration><Role>arn:aws:iam::1:role/r</Role><Rule><Priority>1</Priority><Status>Enabled</Status><Filter/>
+	trust := document(t, object{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": object{"Service": "s3.amazonaws.com"}})
+	role := root.query("iam", "CreateRole", "RoleName", "replication", "AssumeRolePolicyDocument", trust).field("Arn")
+	root.query("iam", "AttachRolePolicy", "RoleName", "replication", "PolicyArn", "arn:aws:iam::aws:policy/AmazonS3FullAccess").ok()
+	root.s3(http.MethodPut, "/primary?replication", `<ReplicationConfiguration><Role>`+role+`</Role><Rule><Priority>1</Priority><Status>Enabled</Status><Filter/>
 		<DeleteMarkerReplication><Status>Enabled</Status></DeleteMarkerReplication><Destination><Bucket>arn:cairn:s3:::other/replica</Bucket></Destination></Rule></ReplicationConfiguration>`).ok()
 	root.send("s3", http.MethodPut, "/primary/tagged", "data", "X-Amz-Tagging", "k=v").ok()
 	root.putParts("/primary/parts", strings.Repeat("p", 5<<20), "end")
