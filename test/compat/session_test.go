@@ -1,6 +1,7 @@
 package compat
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/md5"
 	"encoding/base64"
@@ -169,6 +170,7 @@ func (s *session) execute(st step, words []string) result {
 			var err error
 			body, err = os.ReadFile(filepath.Join(s.cluster.dir, words[4]))
 			require.NoError(s.t, err)
+			body = bytes.ReplaceAll(body, []byte("$role"), []byte(s.values["role"]))
 		}
 		sum := md5.Sum(body)
 		return httpResult(s.cluster.send(s.t, words[1], words[2], words[3], string(body), "Content-MD5", base64.StdEncoding.EncodeToString(sum[:])))
@@ -259,6 +261,9 @@ func jsonFields(path string, value any, optional func(keys []string, key string)
 
 // fieldOf returns a field of a JSON object.
 func fieldOf(t *testing.T, text, field string) string {
+	if strings.HasPrefix(text, "<") {
+		return element(text, field)
+	}
 	var object map[string]any
 	require.NoError(t, json.Unmarshal([]byte(text), &object))
 	require.Contains(t, object, field)

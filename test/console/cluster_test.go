@@ -122,6 +122,14 @@ func sunset() string {
 	return b.String()
 }
 
+// replicationRole creates a role for replication in the user's account, and returns its ARN.
+func (u *user) replicationRole(t *testing.T, accountID string) string {
+	const trust = `{"Statement": {"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"Service": "s3.amazonaws.com"}}}`
+	u.act(t, "/new/role", "name", "replication", "policy", trust)
+	u.act(t, "/access/roles/replication/attach", "arn", "arn:aws:iam::aws:policy/AmazonS3FullAccess")
+	return "arn:aws:iam::" + accountID + ":role/replication"
+}
+
 // populate makes everything through the console's own forms.
 func populate(t *testing.T, c *cluster) *world {
 	w, u := &world{cluster: c}, c.root
@@ -134,7 +142,7 @@ func populate(t *testing.T, c *cluster) *world {
 	u.act(t, "/new/bucket", "name", "photos-copy", "lock", "on")
 	u.act(t, "/new/bucket", "name", "website")
 	u.act(t, "/buckets/photos/lifecycle/new", "id", "old-versions", "old", "30", "move", "90")
-	u.act(t, "/buckets/photos/replication/new", "id", "mirror", "destination", "photos-copy", "prefix", "2026/")
+	u.act(t, "/buckets/photos/replication/new", "id", "mirror", "destination", "photos-copy", "prefix", "2026/", "role", u.replicationRole(t, c.accountID(t, "root")))
 	u.act(t, "/buckets/photos/events/new", "id", "thumbnails", "target", "thumbnails", "suffix", ".png")
 	u.act(t, "/buckets/website/public-access", "policy", "", "restrict", "")
 	u.act(t, "/buckets/website/policy", "policy", `{"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::website/*"}]}`)

@@ -98,7 +98,7 @@ func TestTruth(t *testing.T) {
 	})
 	t.Run("a tenant", func(t *testing.T) {
 		tenant.act(t, "/new/bucket", "name", "mirror", "versioning", "on")
-		tenant.act(t, "/buckets/home/replication/new", "id", "all", "destination", "mirror", "prefix", "none/")
+		tenant.act(t, "/buckets/home/replication/new", "id", "all", "destination", "mirror", "prefix", "none/", "role", tenant.replicationRole(t, c.accountID(t, "acme")))
 		tenant.act(t, "/new/group", "name", "staff")
 		tenant.act(t, "/new/volume", "name", "disk")
 		tenant.newFilesystem(t, "shared").write(t, "file", "x")

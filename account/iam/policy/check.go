@@ -41,9 +41,11 @@ func (p *parser) check() error {
 // truncated reports whether a pattern has too few fields to match an ARN.
 func truncated(resource pattern) bool {
 	parts := resource.splitARN()
-	last := parts[len(parts)-1]
-	hasPath := slices.ContainsFunc(last.tokens, func(t token) bool { return t.kind == literal && strings.Contains(t.text, "/") })
-	return len(parts) < arnFields && (resource.fixed() || hasPath && last.tokens[0].kind == literal)
+	if len(parts) == arnFields {
+		return false
+	}
+	last := parts[len(parts)-1].tokens
+	return resource.fixed() || len(last) > 0 && last[0].kind == literal && strings.Contains(last[0].text, "/")
 }
 
 func matchesAction(patterns []pattern, action string) bool {

@@ -18,8 +18,8 @@ var vocabulary = map[string][]string{
 		principaltag/* principaltype referer requestedregion requesttag/* resourceaccount resourcetag/* securetransport sourceaccount
 		sourcearn sourceidentity sourceip tagkeys tokenissuetime useragent userid username viaawsmcpservice viaawsservice`,
 		`assumedroot calledviaawsmcp chatbotsourcearn ec2instancesourceprivateipv4 ec2instancesourcevpc ismcpserviceaction principalorgid
-		principalorgpaths resourceorgid resourceorgpaths sourceorgid sourceorgpaths sourceowner sourcevpc sourcevpcarn sourcevpce
-		vpceaccount vpceorgid vpceorgpaths vpcsourceip`),
+		principalorgmasteraccountid principalorgpaths resourceorgid resourceorgpaths sourceorgid sourceorgpaths sourceowner
+		sourcevpc sourcevpcarn sourcevpce vpceaccount vpceorgid vpceorgpaths vpcsourceip`),
 
 	"iam": names(`associatedresourcearn passedtoservice permissionsboundary policyarn resourcetag/*`,
 		`accountpropertynamespaces awsservicename certificateauthorityaccount delegationduration delegationrequestowner
