@@ -38,10 +38,11 @@ func (p *parser) check() error {
 	return nil
 }
 
-// truncated reports whether a pattern has too few fields to match an ARN.
+// truncated reports whether a pattern names a service, and has too few fields to match its ARNs.
 func truncated(resource pattern) bool {
+	const serviceField = 2
 	parts := resource.splitARN()
-	if len(parts) == arnFields {
+	if len(parts) <= serviceField || len(parts) == arnFields {
 		return false
 	}
 	last := parts[len(parts)-1].tokens
