@@ -15,6 +15,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/account/iam/iamtest"
 	"github.com/cairn-storage/cairn/internal/schedule"
 	"github.com/cairn-storage/cairn/objectapi/batch"
 	"github.com/cairn-storage/cairn/store"
@@ -194,7 +196,8 @@ func TestBatchTasksHaveTheRightsOfTheCreator(t *testing.T) {
 	}
 	_, doc := s.control(bob.key, get, "jobs", "")
 	require.NotContains(t, doc, id)
-	_, doc = s.control(bob.key, post, "jobs", s.request(untag, s.manifest("src,mine,")))
+	bobs := s.world().Role("bob", trusting(iam.BatchService), iamtest.Inline(iamtest.All))
+	_, doc = s.control(bob.key, post, "jobs", strings.Replace(s.request(untag, s.manifest("src,mine,")), s.role, bobs, 1))
 	s.work()
 	_, doc = s.control(bob.key, get, "jobs/"+element(doc, "JobId"), "")
 	require.Equal(t, "ManifestNotReadable", element(doc, "FailureCode"))
