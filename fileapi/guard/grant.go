@@ -2,6 +2,7 @@ package guard
 
 import (
 	"encoding/json"
+	"slices"
 
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/machine"
@@ -14,7 +15,7 @@ type Grant struct {
 	Root machine.Ino `json:",omitempty"`
 	// User does everything; nil: whoever the mount says.
 	User *catalog.User `json:",omitempty"`
-	// ReadOnly allows no changes, Squash makes the superuser nobody.
+	// ReadOnly allows no changes, Squash makes the superuser and group 0 nobody.
 	ReadOnly bool `json:",omitempty"`
 	Squash   bool `json:",omitempty"`
 }
@@ -56,6 +57,12 @@ func (g *Grant) Name(c *machine.Caller) {
 	}
 	if g.Squash && c.UID == 0 {
 		c.UID, c.GID, c.Groups = nobody, nobody, nil
+	}
+	if g.Squash && c.GID == 0 {
+		c.GID = nobody
+	}
+	if g.Squash && slices.Contains(c.Groups, 0) { // the slice is the caller's
+		c.Groups = slices.DeleteFunc(slices.Clone(c.Groups), func(gid uint32) bool { return gid == 0 })
 	}
 }
 
