@@ -27,7 +27,8 @@ func newNFSCreateCommand(g *global) *cobra.Command {
 	c := &cobra.Command{
 		Use: "create NAME", Short: "Export a filesystem to a network",
 		Long: `Switch NFS on for a filesystem, and add a rule for each network to its policy.
-Run it again to add a network or to replace a network's rule.
+Run it again to add a network or to replace a network's rule. Where networks
+overlap, the most specific one decides.
 
 NFS has no authentication and no encryption: anyone in the network can act as any
 user, and with --root as root. A new filesystem is writable only by root.`,
@@ -47,7 +48,7 @@ user, and with --root as root. A new filesystem is writable only by root.`,
 	f := c.Flags()
 	f.StringSliceVar(&networks, "network", nil, "IP address or CIDR prefix of the clients; may be repeated (required without --trust-policy)")
 	f.BoolVar(&rule.ReadOnly, "read-only", false, "allow no changes (default false)")
-	f.BoolVar(&rule.Root, "root", false, "let uid 0 act as root (default false: it is mapped to 65534)")
+	f.BoolVar(&rule.Root, "root", false, "let uid 0 and gid 0 act as root (default false: they are mapped to 65534)")
 	f.StringVar(&rule.AccessPoint, "accesspoint", "", "ID of the only access point that the network may mount (default none)")
 	f.BoolVar(&update.TrustPolicy, "trust-policy", false, `also admit whoever the filesystem policy allows as the principal "*" (default false)`)
 	return c
@@ -58,7 +59,8 @@ func newNFSDeleteCommand(g *global) *cobra.Command {
 	c := &cobra.Command{
 		Use: "delete NAME", Short: "End a filesystem's export, or revoke a network",
 		Long: `Switch NFS off for a filesystem and remove its rules, or with --network remove only
-that network's. The clients are cut off within two seconds. No file is deleted.`,
+that network's. Within two seconds its clients are cut off, or follow the rule of a
+wider network. No file is deleted.`,
 		Example: "  cairn fs nfs delete home --network 10.9.0.7\n  cairn fs nfs delete home", Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if !c.Flags().Changed("network") {

@@ -1,7 +1,8 @@
 // Package export decides which NFS clients reach which filesystems, and makes their filehandles.
 //
 // A filesystem is closed unless its NFS switch is on and its policy allows the anonymous client, usually
-// by address. [Update] changes both. A filehandle grants nothing by itself: [Table.Open] decides for each
+// by address. [Update] changes both. Of the rules that match a client, those of the most specific network
+// limit what the policy allows. A filehandle grants nothing by itself: [Table.Open] decides for each
 // request, and remembers a positive decision for one second.
 package export
 
@@ -48,6 +49,7 @@ type Config struct {
 type Table struct {
 	cfg      Config
 	index    index
+	rules    ruleCache
 	granted  periodic[use, *Export]
 	mounts   periodic[use, bool]
 	refusals periodic[string, bool]
@@ -165,6 +167,13 @@ func (t *Table) decide(ctx context.Context, r *guard.Resource, key Key, from net
 	origin := &iam.Origin{Time: t.cfg.Clock(), Address: from.String(), Region: t.cfg.Region}
 	m, err := t.cfg.Guard.Anonymous(ctx, r, origin, key.AccessPoint)
 	if err != nil {
+		return nil, err
+	}
+	rules, err := t.rules.of(r, t.cfg.Region)
+	if err != nil {
+		return nil, err
+	}
+	if err := limit(m, mostSpecific(rules, from)); err != nil {
 		return nil, err
 	}
 	m.Root = key.Root

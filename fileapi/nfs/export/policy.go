@@ -162,6 +162,9 @@ func (u *Update) changeRules(p *Policy, s *catalog.Settings) error {
 		}
 	}
 	for _, rule := range u.Allow {
+		if rule.Network.Addr().Is4In6() {
+			return invalid("%s would match no client; write an IPv4 network as in 10.0.0.0/16", rule.Network)
+		}
 		if rule.AccessPoint != "" && s.AccessPoint(rule.AccessPoint) == nil {
 			return invalid("the filesystem has no access point %.80q; see `aws efs describe-access-points`", rule.AccessPoint)
 		}

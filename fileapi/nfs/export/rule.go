@@ -20,7 +20,7 @@ type Rule struct {
 	Network     netip.Prefix
 	AccessPoint string // if set, the network may mount nothing else
 	ReadOnly    bool
-	Root        bool // user 0 is not squashed
+	Root        bool // user 0 and group 0 are not squashed
 }
 
 // replaces reports whether r takes the place of another rule. A network has one rule for the whole filesystem,
