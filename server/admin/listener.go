@@ -103,5 +103,8 @@ type peekedConn struct {
 
 func (c *peekedConn) Read(p []byte) (int, error) { return c.in.Read(p) }
 
+// NetConn returns the socket.
+func (c *peekedConn) NetConn() net.Conn { return c.Conn }
+
 // CloseWrite lets the HTTP server deliver an error before it closes a connection with unread input.
 func (c *peekedConn) CloseWrite() error { return c.Conn.(*net.TCPConn).CloseWrite() }
