@@ -33,14 +33,14 @@ func (s *Server) reportListeners(r *pb.ReportReply) {
 	if s.volumes.Secured != nil {
 		add("nbd", s.volumes.Bound(), health.TLSRequired, "client certificate")
 	} else {
-		add("nbd", s.volumes.Bound(), health.TLSNone, "none")
+		add("nbd", s.volumes.Bound(), health.TLSNone, "local user ID; none for other hosts")
 	}
 	add("files", s.files.Bound(), health.TLSRequired, "access key")
-	add("nfs", s.files.NFS.Bound, health.TLSNone, "client address, for exports only")
+	add("nfs", s.files.NFS.Bound, health.TLSNone, "client address and local user ID, for exports only")
 	if s.admin != nil {
 		authentication := "access key, token or console session"
 		if s.admin.Open() {
-			authentication = "none"
+			authentication = "local user ID, " + authentication
 		}
 		add("admin", strings.TrimPrefix(s.admin.URL(), "http://"), health.TLSRemote, authentication)
 	}

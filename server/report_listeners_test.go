@@ -35,7 +35,7 @@ func TestDoctorListsTheOpenListeners(t *testing.T) {
 	cfg.Settings.AdminHTTP = "deny"
 	cfg.Settings.AcknowledgeNoTLS = []string{"nbd"}
 	require.Equal(t, []string{
-		"s3/none/access key; none for public buckets/false", "nbd/none/none/true", "files/required/access key/false",
+		"s3/none/access key; none for public buckets/false", "nbd/none/local user ID; none for other hosts/true", "files/required/access key/false",
 		"admin/from other hosts/access key, token or console session/false",
 	}, listed())
 

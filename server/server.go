@@ -15,6 +15,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/internal/egress"
 	"github.com/cairn-storage/cairn/internal/forwarded"
+	"github.com/cairn-storage/cairn/internal/localuser"
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/root"
@@ -45,6 +46,7 @@ type Server struct {
 	// Shared by the services; nothing to stop.
 	guard      *egress.Guard
 	proxies    forwarded.Proxies
+	localUsers localuser.Users
 	iam        *iam.Service
 	kms        *kms.Service
 	bucketKeys *sse.Keys
@@ -85,7 +87,11 @@ func Start(ctx context.Context, cfg Config) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{cfg: cfg, node: nodes[0], guard: guard, proxies: proxies, metrics: prometheus.NewRegistry(), checks: checks{nodes: cfg.Nodes}}
+	localUsers, err := localuser.Parse(cfg.Settings.LocalUsers)
+	if err != nil {
+		return nil, err
+	}
+	s := &Server{cfg: cfg, node: nodes[0], guard: guard, proxies: proxies, localUsers: localUsers, metrics: prometheus.NewRegistry(), checks: checks{nodes: cfg.Nodes}}
 	s.certs = map[string]*gateway.Certificate{}
 	key := s.node.ClusterKey()
 	s.iam = iam.New(cfg.Names, key)

@@ -38,7 +38,7 @@ func (s *Server) startAdmin() (err error) {
 		return err
 	}
 	s.admin, err = admin.Start(admin.Config{
-		TLS: tlsConfig, Proxies: s.proxies, Region: set.Region,
+		TLS: tlsConfig, Proxies: s.proxies, LocalUsers: s.localUsers, Region: set.Region,
 		Addr: set.Admin, Dir: set.Dir, Day: set.LifecycleDay, Nodes: s.cfg.Nodes, Cell: s.cfg.Dev,
 		IAM: s.iam, Keys: s.kms, BucketKeys: s.bucketKeys, RootKeys: s.cfg.RootKeys, Targets: s.targets, Probe: gateway.Probe,
 		Gatherer: s.metrics, Logger: s.cfg.Logger, Inspector: s.inspector, Console: s.console, Identity: s.clusterIdentity,
@@ -105,7 +105,7 @@ func (s *Server) startVolumes() error {
 	budgets := set.Budgets()
 	cfg := gateway.VolumesConfig{
 		Memory: budgets.Volumes, NBDMemory: budgets.NBD,
-		Host: s.advertisedHost(), Region: set.Region, Zones: s.zones,
+		Host: s.advertisedHost(), Region: set.Region, Zones: s.zones, LocalUsers: s.localUsers,
 		Store: engine.Store(), Journals: engine.Journals(), Peers: engine.Peers(),
 		IAM: s.iam, Keys: s.kms, Key: s.node.SigningKey(), Audit: s.audit,
 		Logger: s.cfg.Logger, Requests: s.cfg.RequestLogger, Registerer: s.metrics,
@@ -139,7 +139,7 @@ func (s *Server) startFiles() error {
 	cfg := gateway.FilesConfig{
 		Host: s.advertisedHost(), Zone: set.Zone, Region: set.Region, Day: set.LifecycleDay, Hosts: s.hostsByZone,
 		Store: engine.Store(), Peers: engine.Peers(), Credentials: creds, Proxies: s.proxies,
-		NFS: gateway.NFSConfig{Addr: set.NFS, Fallback: s.cfg.NFSFallback, Proxies: set.NFSProxies, Advertise: set.NFSAdvertise},
+		NFS: gateway.NFSConfig{Addr: set.NFS, Fallback: s.cfg.NFSFallback, Proxies: set.NFSProxies, Advertise: set.NFSAdvertise, LocalUsers: s.localUsers},
 		IAM: s.iam, Keys: s.kms, Key: s.node.SigningKey(), Audit: s.audit,
 		Logger: s.cfg.Logger, Requests: s.cfg.RequestLogger, Registerer: s.metrics,
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"time"
 )
 
@@ -18,6 +19,8 @@ type Config struct {
 	Exports Exports
 	// TLS says whether connections may or must be encrypted.
 	TLS TLS
+	// Admit, if not nil, is called for each new connection. Its error becomes [Peer.Refusal].
+	Admit func(net.Conn) error
 	// Limits that are zero get their defaults.
 	Limits Limits
 	// Logger hears of attachments and of connections that fail.

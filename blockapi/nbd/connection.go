@@ -57,6 +57,9 @@ func (c *connection) serve() {
 	defer c.cut(errClosed) // no more than freeing the context, mostly
 	limitSilence(c.raw, c.srv.cfg.Limits.Stall)
 	log := c.srv.cfg.Logger.With("conn", c.peer.Conn, "remote", c.peer.Remote)
+	if admit := c.srv.cfg.Admit; admit != nil {
+		c.peer.Refusal = admit(c.raw)
+	}
 
 	conn, a, err := c.handshake()
 	if a == nil {

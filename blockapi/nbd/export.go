@@ -89,6 +89,8 @@ type Peer struct {
 	Conn uint64
 	// Remote is the peer's address; for a unix socket it is mostly empty.
 	Remote string
+	// Refusal is the error of [Config.Admit]. [Exports] must return it for every request of the peer.
+	Refusal error
 	// TLS says that the connection is encrypted.
 	TLS bool
 	// Certificate is the client's, verified; nil without one.

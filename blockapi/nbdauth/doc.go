@@ -12,8 +12,8 @@
 //   - A connection is cut within two seconds of losing what it was given. One goroutine for
 //     each asks again every second, from this node's copy of the registry: requests pass no
 //     check and no lock of this package, and need no root group.
-//   - A peer without TLS is nobody and may use everything: its listener is for those who are
-//     trusted.
+//   - A peer without TLS is nobody and may use everything, unless its listener has refused it
+//     ([nbd.Peer.Refusal]).
 //
 // Nothing is stored. The authority follows from the cluster's key, so what one node issues all
 // accept; it is not the one by which nodes know each other.

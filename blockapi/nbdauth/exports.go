@@ -40,12 +40,12 @@ var _ nbd.Exports = (*Exports)(nil)
 // List implements [nbd.Exports]: the volumes that the peer may read, by their names, or by
 // their ids if they have none.
 func (e *Exports) List(ctx context.Context, peer nbd.Peer) (list []nbd.Listing, err error) {
-	if !peer.TLS {
-		return e.Host.List(ctx, peer)
-	}
 	v := e.visitor(peer)
 	if err := v.identify(ctx); err != nil {
 		return nil, err
+	}
+	if !peer.TLS {
+		return e.Host.List(ctx, peer)
 	}
 	names, err := e.Catalog.Names(ctx, v.account())
 	if err != nil {

@@ -36,8 +36,8 @@ type visitor struct {
 func (e *Exports) visitor(peer nbd.Peer) *visitor { return &visitor{Exports: e, peer: peer} }
 
 func (v *visitor) identify(ctx context.Context) (err error) {
-	if !v.peer.TLS {
-		return nil
+	if v.peer.Refusal != nil || !v.peer.TLS {
+		return v.peer.Refusal
 	}
 	if v.peer.Certificate == nil {
 		return &store.Error{Op: "identify client", Kind: store.KindDenied, Hint: "connect with a client certificate; `cairn volume certificate` issues one"}

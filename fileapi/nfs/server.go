@@ -35,6 +35,8 @@ type Config struct {
 	Key    [32]byte // the cluster's
 	// Proxies are the load balancers, which send the PROXY protocol.
 	Proxies []netip.Prefix
+	// Admit, if not nil, can refuse a connection whatever the exports allow its address.
+	Admit func(net.Conn) error
 	// Traffic counts the bytes of each filesystem.
 	Traffic    *traffic.Counter
 	Clock      func() time.Time
@@ -79,7 +81,7 @@ func Serve(l net.Listener, cfg Config) (*Server, error) {
 	s.reader = content.NewReader(cfg.Store)
 	s.compactor = content.NewCompactor(cfg.Store, s.tasks.start)
 	s.rpc = oncrpc.Serve(l, oncrpc.Config{
-		Program: program, Version: majorVersion, Proxies: cfg.Proxies, Known: s.known, Logger: cfg.Logger,
+		Program: program, Version: majorVersion, Proxies: cfg.Proxies, Admit: s.admit, Known: s.known, Logger: cfg.Logger,
 		NewShared:  func() any { return &connection{} },
 		Procedures: []func(context.Context, *oncrpc.Call) error{s.null, s.compound},
 	})
@@ -95,6 +97,17 @@ func (s *Server) Close() error {
 	s.tasks.stop()
 	s.limits.Close()
 	return err
+}
+
+// admit applies [Config.Admit], and records a refusal.
+func (s *Server) admit(ctx context.Context, socket net.Conn, peer netip.Addr) error {
+	if s.cfg.Admit == nil {
+		return nil
+	}
+	if err := s.cfg.Admit(socket); err != nil {
+		return s.exports.RefuseConnection(ctx, peer, err)
+	}
+	return nil
 }
 
 // known reports whether a client may use any export. While that cannot be told, it may.

@@ -56,12 +56,16 @@ type Config struct {
 	// AdminHTTP is "deny" or empty, which mean the same.
 	AdminHTTP string `koanf:"admin_http"`
 
-	// NBDTLS encrypts NBD and tells users apart. Without it, whoever reaches NBD may
+	// NBDTLS encrypts NBD and tells users apart. Without it, any other host that reaches NBD may
 	// use every volume; so an address without a host then means this machine only.
 	NBDTLS ClientTLS `koanf:"nbd_tls"`
 
 	// NBDTLSIfNew sets NBDTLS.Auto for a node that was created with this setting.
 	NBDTLSIfNew bool `koanf:"nbd_tls_if_new"`
+
+	// LocalUsers are the users of this host, besides root and the process's own, who may use the
+	// listeners that take no credentials.
+	LocalUsers []string `koanf:"local_users"`
 
 	// AcknowledgeNoTLS lists the listeners, of "nbd" and "s3", that other hosts are meant to reach
 	// without TLS. It only silences the health check.

@@ -95,6 +95,10 @@ var descriptions = map[string]description{
 		summary: "Turn on `nbd_tls.auto` only for a node that `cairn server` created with this setting",
 		details: "With `--token-dir`, a new node follows its cluster. The Compose files use it, so that an upgrade keeps NBD as it was.",
 	},
+	"local_users": {
+		summary: "names or IDs of further users of this host who may use NBD without TLS, NFS, and the admin API of `cairn dev`",
+		details: "Each gets every volume without credentials. Root and the user who runs the node are always admitted.",
+	},
 	"acknowledge_no_tls": {
 		summary: "listeners that other hosts are meant to reach without TLS: `nbd`, `s3` or both",
 		details: "Status and `cairn doctor` then report no condition for them. It does not change who has access.",

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/egress"
 	"github.com/cairn-storage/cairn/internal/forwarded"
+	"github.com/cairn-storage/cairn/internal/localuser"
 )
 
 // Validate reports everything that is wrong, with the offending values.
@@ -101,6 +102,9 @@ func (c *Config) checkAddresses(ps *Problems) {
 	}
 	if _, err := forwarded.Parse(c.NFSProxies); err != nil {
 		ps.addf("nfs_proxies", "nfs_proxies: %v", err)
+	}
+	if _, err := localuser.Parse(c.LocalUsers); err != nil {
+		ps.addf("local_users", "local_users: %v", err)
 	}
 	if host, port, _ := net.SplitHostPort(c.NFSAdvertise); c.NFSAdvertise != "" && (isWildcard(host) || port == "") {
 		ps.addf("nfs_advertise", "nfs_advertise %q is not a host:port that clients can dial, such as 10.0.0.5:2049", c.NFSAdvertise)

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"context"
 	"crypto/rand"
 	"encoding/hex"
 	"errors"
@@ -13,6 +14,7 @@ import (
 	"github.com/cairn-storage/cairn/account/audit"
 	"github.com/cairn-storage/cairn/internal/durable"
 	"github.com/cairn-storage/cairn/internal/forwarded"
+	"github.com/cairn-storage/cairn/internal/localuser"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -40,7 +42,10 @@ func (a *authenticator) mayCall(origin *http.CrossOriginProtection, r *http.Requ
 	if err := origin.Check(r); err != nil {
 		return denied(err, "call the API from a program, not from a web page")
 	}
-	if a.open && !fromConsole(r) && forwarded.FromThisHost(r) {
+	if a.open && !fromConsole(r) && forwarded.FromThisHost(r) && !hasCredentials(r) {
+		if err := checkLocalUser(r); err != nil {
+			return err
+		}
 		// Without a token the name that was asked for must be this machine's: a
 		// web page may have had its own name resolved to it.
 		if !localName(r.Host) {
@@ -50,6 +55,31 @@ func (a *authenticator) mayCall(origin *http.CrossOriginProtection, r *http.Requ
 		return nil
 	}
 	return a.authenticate(r, pattern, call)
+}
+
+// hasCredentials reports whether a request names its caller, however badly.
+func hasCredentials(r *http.Request) bool {
+	query := r.URL.Query()
+	return r.Header.Get("Authorization") != "" || query.Has("X-Amz-Signature") || query.Has("Signature")
+}
+
+// localUser is the result of [localuser.Users.Admit], in the context of a connection.
+type localUser struct{ refusal error }
+
+// noteLocalUser returns an [http.Server.ConnContext] for [checkLocalUser].
+func noteLocalUser(users localuser.Users) func(context.Context, net.Conn) context.Context {
+	return func(ctx context.Context, conn net.Conn) context.Context {
+		return context.WithValue(ctx, localUser{}, localUser{users.Admit(conn)})
+	}
+}
+
+// checkLocalUser refuses a request unless the user of its connection was admitted.
+func checkLocalUser(r *http.Request) error {
+	user, ok := r.Context().Value(localUser{}).(localUser)
+	if !ok {
+		return denied(errors.New("no credentials"), "use `cairn login`")
+	}
+	return user.refusal
 }
 
 func denied(cause error, hint string) error {

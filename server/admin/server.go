@@ -24,6 +24,7 @@ import (
 	"github.com/cairn-storage/cairn/internal/durable"
 	"github.com/cairn-storage/cairn/internal/forwarded"
 	"github.com/cairn-storage/cairn/internal/listen"
+	"github.com/cairn-storage/cairn/internal/localuser"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/objectapi/sse"
 	"github.com/cairn-storage/cairn/objectapi/targets"
@@ -53,11 +54,13 @@ type Config struct {
 	// Day is how long a day lasts for the minimums of storage classes; 24 hours if zero.
 	Day time.Duration
 	// Cell is nil but in dev mode.
-	Cell    Cell
-	IAM     *iam.Service
-	Keys    *kms.Service
-	Targets *targets.Registry
-	Probe   targets.Probe
+	Cell Cell
+	// LocalUsers need no credentials in dev mode on a loopback address.
+	LocalUsers localuser.Users
+	IAM        *iam.Service
+	Keys       *kms.Service
+	Targets    *targets.Registry
+	Probe      targets.Probe
 	// BucketKeys are those of S3's buckets.
 	BucketKeys *sse.Keys
 	RootKeys   []rootkey.Key // the configured ones, without the derived key
@@ -117,6 +120,9 @@ func Start(cfg Config) (*Server, error) {
 		Handler:     withConsole(cfg.Console, cfg.Proxies.Handler(current)), ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute,
 		ErrorLog: slog.NewLogLogger(cfg.Logger.Handler(), slog.LevelWarn),
 	}
+	if s.auth.open {
+		s.server.ConnContext = noteLocalUser(cfg.LocalUsers)
+	}
 	if cfg.TLS != nil {
 		l = newDualListener(l, cfg.TLS)
 	}
@@ -127,7 +133,7 @@ func Start(cfg Config) (*Server, error) {
 // URL returns where programs on this host reach the server.
 func (s *Server) URL() string { return "http://" + s.listener.Addr().String() }
 
-// Open reports whether the API needs no credentials, as that of a dev cluster on loopback.
+// Open reports whether [Config.LocalUsers] need no credentials, as in the API of a dev cluster on loopback.
 func (s *Server) Open() bool { return s.auth.open }
 
 // Close ends the server.

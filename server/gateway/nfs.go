@@ -16,6 +16,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/traffic"
 	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/internal/forwarded"
+	"github.com/cairn-storage/cairn/internal/localuser"
 )
 
 // NFSConfig says where a process serves NFS.
@@ -26,6 +27,8 @@ type NFSConfig struct {
 	Fallback  string
 	Proxies   []string // see [nfs.Config]
 	Advertise string   // that clients dial; empty: the listener's
+	// LocalUsers may connect from this host. Any of them can claim to be any user of an export.
+	LocalUsers localuser.Users
 }
 
 // NFS is the NFS listener of a process. Its addresses are empty if there is none.
@@ -53,7 +56,7 @@ func (n *NFS) start(cfg *FilesConfig) error {
 	n.Addr = cmp.Or(cfg.NFS.Advertise, dialable(n.Bound, cfg.Host))
 	n.server, err = nfs.Serve(l, nfs.Config{
 		Store: cfg.Store, Users: cfg.IAM, Audit: cfg.Audit, Region: cfg.Region, Key: cfg.Key, Proxies: proxies,
-		Traffic: &n.traffic, Clock: clustertime.Now, Logger: cfg.Logger, Registerer: cfg.Registerer,
+		Admit: cfg.NFS.LocalUsers.Admit, Traffic: &n.traffic, Clock: clustertime.Now, Logger: cfg.Logger, Registerer: cfg.Registerer,
 	})
 	return err
 }

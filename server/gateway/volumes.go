@@ -24,6 +24,7 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/nbd"
 	"github.com/cairn-storage/cairn/blockapi/nbdauth"
 	"github.com/cairn-storage/cairn/internal/listen"
+	"github.com/cairn-storage/cairn/internal/localuser"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -31,7 +32,7 @@ import (
 type VolumesConfig struct {
 	Addr     string     // of NBD; empty: not served
 	Host     string     // that clients dial if Addr stands for all of the machine's
-	TLS      *ClientTLS // nil: whoever reaches Addr may use every volume
+	TLS      *ClientTLS // nil: LocalUsers, and other hosts that reach Addr, may use every volume
 	Store    store.Store
 	Keys     *kms.Service
 	Journals store.Journals
@@ -47,6 +48,7 @@ type VolumesConfig struct {
 	Logger            *slog.Logger
 	Requests          *slog.Logger // gets a line for each request of the APIs
 	Registerer        prometheus.Registerer
+	LocalUsers        localuser.Users
 	// MaxProvisioned returns the limit on the sizes of all volumes together, in bytes; nil: none.
 	MaxProvisioned func(context.Context) (int64, error)
 }
@@ -105,7 +107,12 @@ func (v *Volumes) start(life context.Context, cfg *VolumesConfig) (err error) {
 	}
 	metrics := nbd.NewMetrics(cfg.Registerer)
 	v.closers = append(v.closers, func() { metrics.Unregister(cfg.Registerer) })
-	if v.server, err = nbd.NewServer(nbd.Config{Exports: exports, TLS: cfg.TLS.policy(exports), Limits: nbd.Limits{Memory: cfg.NBDMemory}, Logger: cfg.Logger, Metrics: metrics}); err != nil {
+	served := nbd.Config{Exports: exports, TLS: cfg.TLS.policy(exports), Limits: nbd.Limits{Memory: cfg.NBDMemory}, Logger: cfg.Logger, Metrics: metrics}
+	if cfg.TLS == nil {
+		served.Admit = cfg.LocalUsers.Admit
+	}
+	v.server, err = nbd.NewServer(served)
+	if err != nil {
 		return err
 	}
 	v.running.Go(func() {

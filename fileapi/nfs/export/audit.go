@@ -29,12 +29,22 @@ func (t *Table) RecordMount(ctx context.Context, e *Export, from netip.Addr) {
 	t.record(ctx, call)
 }
 
+// RefuseConnection records that a connection was refused before it named an export, and returns err.
+func (t *Table) RefuseConnection(ctx context.Context, from netip.Addr, err error) error {
+	return t.recordRefusal(ctx, t.connection(nil, "", from), err.Error(), err)
+}
+
 // refuse records a denial, and returns it. The log gets it too, because NFS cannot tell the client
 // why. r is nil if no filesystem is concerned.
 func (t *Table) refuse(ctx context.Context, r *guard.Resource, accessPoint string, from netip.Addr, err error) error {
 	call := t.connection(r, accessPoint, from)
-	if store.Is(err, store.KindDenied) && t.refusals.current().put(fmt.Sprint(from, call.Input), true) {
-		t.cfg.Logger.Warn("refused an NFS client", "client", from, "err", err)
+	return t.recordRefusal(ctx, call, fmt.Sprint(call.Input), err)
+}
+
+// recordRefusal records a denial once in [refusalEvery] for each client and subject, and returns it.
+func (t *Table) recordRefusal(ctx context.Context, call *audit.Call, subject string, err error) error {
+	if store.Is(err, store.KindDenied) && t.refusals.current().put(call.Remote+" "+subject, true) {
+		t.cfg.Logger.Warn("refused an NFS client", "client", call.Remote, "err", err)
 		call.Fail(err)
 		t.record(ctx, call)
 	}

@@ -46,6 +46,8 @@ type Config struct {
 	Procedures []func(context.Context, *Call) error
 	// Proxies must begin each connection with a header of the PROXY protocol. Nobody else may.
 	Proxies []netip.Prefix
+	// Admit is called for each connection before it is read, with the address of its peer. An error closes it.
+	Admit func(context.Context, net.Conn, netip.Addr) error
 	// Known reports whether a client deserves memory of the pools. The calls of others run one at a time
 	// and are cut short, which leaves enough to refuse them.
 	Known func(context.Context, netip.Addr) bool
@@ -111,6 +113,9 @@ func (s *Server) serve(ctx context.Context, socket net.Conn) error {
 	ctx, hangUp := context.WithCancelCause(ctx)
 	defer hangUp(nil)
 	context.AfterFunc(ctx, func() { _ = socket.Close() })
+	if err := s.cfg.Admit(ctx, socket, addressOf(socket.RemoteAddr())); err != nil {
+		return err
+	}
 	in := bufio.NewReader(sockio.Wrap(socket))
 	address, err := clientAddress(socket, in, s.cfg.Proxies)
 	if err != nil {
