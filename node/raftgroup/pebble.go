@@ -28,7 +28,7 @@ const (
 // openDB opens the node's rows. They need no log of their own: what a crash takes
 // of them is in the Raft log.
 func openDB(dir string, o *pebble.Options) (*pebble.DB, error) {
-	if err := durable.MkdirAll(o.FS, dir, 0o755); err != nil {
+	if err := durable.MkdirPrivate(o.FS, dir); err != nil {
 		return nil, fmt.Errorf("create %s: %w", dir, err)
 	}
 	db, err := pebble.Open(dir, o)

@@ -11,6 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/cairn-storage/cairn/internal/durable"
 	"github.com/cairn-storage/cairn/node/pebbleerr"
 	"github.com/cairn-storage/cairn/node/pebblesched"
 	"github.com/cairn-storage/cairn/store"
@@ -35,6 +36,9 @@ func openIndex(fs vfs.FS, dir string, create bool) (*index, error) {
 
 // openIndexWith is openIndex with a shared cache of open tables.
 func openIndexWith(tables *pebble.FileCache, fs vfs.FS, dir string, create bool) (*index, error) {
+	if err := durable.MkdirPrivate(fs, dir); err != nil {
+		return nil, openError(err)
+	}
 	x := &index{}
 	files := &indexFS{FS: fs, x: x}
 	cache := pebble.NewCache(16 << 20)
