@@ -20,9 +20,8 @@ services:
       CAIRN_ADVERTISE: cairn
       CAIRN_NFS: 0.0.0.0:2049
       CAIRN_NBD: 0.0.0.0:10809
-      # Unless CAIRN_NBD_TLS_AUTO is set, NBD requires TLS in a new installation, and an older one keeps its behavior.
-      CAIRN_NBD_TLS_AUTO: ${CAIRN_NBD_TLS_AUTO:-false}
-      CAIRN_NBD_TLS_IF_NEW: ${CAIRN_NBD_TLS_AUTO:-true}
+      # A container cannot tell the users of its host apart, so without TLS all of them reach every volume.
+      CAIRN_NBD_TLS_AUTO: ${CAIRN_NBD_TLS_AUTO:-true}
       CAIRN_MEMORY: ${CAIRN_MEMORY:-1GiB}
       CAIRN_ROOT_ACCESS_KEY: ${CAIRN_ROOT_ACCESS_KEY:-}
       CAIRN_ROOT_SECRET_KEY: ${CAIRN_ROOT_SECRET_KEY:-}

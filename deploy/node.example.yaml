@@ -43,9 +43,12 @@ nfs: :2049
 #   cert: /etc/cairn/s3.pem
 #   key: /etc/cairn/s3.key
 
-# TLS and client certificates for NBD. Without this line, every local user can read and
-# write every volume. Replace auto with cert and key to use your own certificate.
+# TLS and client certificates for NBD. Without this line, NBD serves only this host, and
+# IAM policies do not apply to it. Replace auto with cert and key to use your own certificate.
 nbd_tls: { auto: true }
+
+# Users of this host, besides root and the node's own, who may use NFS, and NBD without TLS.
+# local_users: [libvirt-qemu]
 
 # Listeners that other hosts are meant to reach without TLS, so that `cairn doctor` accepts them.
 # acknowledge_no_tls: [s3]

@@ -93,7 +93,7 @@ var descriptions = map[string]description{
 	},
 	"nbd_tls_if_new": {
 		summary: "Turn on `nbd_tls.auto` only for a node that `cairn server` created with this setting",
-		details: "With `--token-dir`, a new node follows its cluster. The Compose files use it, so that an upgrade keeps NBD as it was.",
+		details: "With `--token-dir`, a new node follows its cluster. The Compose files of 0.3.0 use it; prefer `nbd_tls.auto`.",
 	},
 	"local_users": {
 		summary: "names or IDs of further users of this host who may use NBD without TLS, NFS, and the admin API of `cairn dev`",

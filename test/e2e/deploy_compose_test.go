@@ -159,6 +159,7 @@ compose down
 docker tag $image cairn`)
 		run("up")
 		require.Equal(t, "hello", run(guideCurl+"http://127.0.0.1:9002/demo/hello"))
+		require.Contains(t, run("nbdinfo --size nbd://127.0.0.1/db 2>&1 || true"), "TLS")
 
 		// A new volume belongs to the image's user, and root joins on it.
 		run("compose rm --stop --force c1; docker volume rm cairn_c1; up")
