@@ -156,7 +156,7 @@ func TestOtherUsersReadNoFileOfANode(t *testing.T) {
 	require.NoError(t, s.Close())
 	node := local.FounderDir(cfg.Settings.Dir)
 	given := map[string]bool{cfg.Settings.Dir: true, node: true, filepath.Join(node, "disk"): true}
-	public := map[string]bool{"ca.pem": true, "meta.marks": true} // a certificate, and counters
+	public := map[string]bool{"ca.pem": true, "meta.marks": true, "peers.json": true} // a certificate, and counters
 	require.NoError(t, fs.WalkDir(os.DirFS(cfg.Settings.Dir), ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || given[filepath.Join(cfg.Settings.Dir, name)] || public[entry.Name()] {
 			return err

@@ -8,7 +8,7 @@ import (
 )
 
 // MkdirPrivate is [MkdirAll] for a directory that only its owner may enter, also if it exists. It is
-// for databases, whose files get the permissions of the umask. A directory of another user stays as it is.
+// for files that get the permissions of the umask, such as Pebble's. A directory of another user stays as it is.
 func MkdirPrivate(fs vfs.FS, dir string) error {
 	if err := MkdirAll(fs, dir, 0o700); err != nil {
 		return err

@@ -10,12 +10,14 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/spf13/cobra"
 
 	"github.com/cairn-storage/cairn/chaos"
 	"github.com/cairn-storage/cairn/chaos/nemesis"
 	"github.com/cairn-storage/cairn/chaos/sandbox"
 	"github.com/cairn-storage/cairn/internal/cmderr"
+	"github.com/cairn-storage/cairn/internal/durable"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -88,7 +90,7 @@ func chaosBinary(flag, path string) (string, error) {
 	return path, nil
 }
 
-// emptyChaosDir makes sure of an empty directory, and returns its absolute path.
+// emptyChaosDir makes sure of an empty directory that other users cannot enter, and returns its absolute path.
 func emptyChaosDir(dir string) (string, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", cmderr.Usage(err)
@@ -99,6 +101,9 @@ func emptyChaosDir(dir string) (string, error) {
 	}
 	if len(entries) > 0 {
 		return "", &store.Error{Op: "create a test cluster in", Kind: store.KindNotEmpty, Resource: dir, Hint: "name a new or empty directory"}
+	}
+	if err := durable.MkdirPrivate(vfs.Default, dir); err != nil {
+		return "", err
 	}
 	if dir, err = filepath.Abs(dir); err != nil {
 		return "", err
