@@ -34,6 +34,8 @@ func startDev(t *testing.T) *server.Server {
 	s, err := server.Start(t.Context(), cfg)
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, s.Close()) })
+	_, _, err = s.RootCredentials(t.Context())
+	require.NoError(t, err)
 	return s
 }
 
