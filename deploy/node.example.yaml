@@ -48,7 +48,7 @@ nfs: :2049
 nbd_tls: { auto: true }
 
 # Users of this host, besides root and the node's own, who may use NFS, and NBD without TLS.
-# local_users: [libvirt-qemu]
+# local_users: [64055]  # names or IDs
 
 # Listeners that other hosts are meant to reach without TLS, so that `cairn doctor` accepts them.
 # acknowledge_no_tls: [s3]
