@@ -36,8 +36,7 @@
 //	outbound     retries and timeouts of requests to any S3 store
 //	forwarded    finds the client of an HTTP request behind trusted proxies
 //	listen       explains why a server cannot listen on its address
-//	localuser    finds the local user at the other end of a TCP connection
-//	localuser/localusertest  connects as another local user, for tests
+//	localuser    finds the local user at the other end of a TCP connection; localusertest connects as one
 //	loopback     serves an HTTP request within the process
 //	nearby       finds the servers with the shortest round trip
 //	kube         a minimal client of the Kubernetes API
