@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/account/audit"
+	"github.com/cairn-storage/cairn/account/caller"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/iam/sigv4"
 	"github.com/cairn-storage/cairn/internal/clustertime"
@@ -115,14 +116,14 @@ func (a *authenticator) verifySignature(r *http.Request, body []byte) (*iam.Iden
 		sum := sha256.Sum256(body)
 		signed.BodyHash = hex.EncodeToString(sum[:])
 	}
-	caller, err := a.signatures.Authenticate(r.Context(), signed, clustertime.Now())
+	signer, err := a.signatures.Authenticate(r.Context(), signed, clustertime.Now())
 	switch {
 	case errors.As(err, new(*sigv4.Error)):
 		return nil, denied(err, "check the access key and this host's clock, and run `cairn login` again")
 	case err != nil:
 		return nil, err
-	case caller == nil || caller.Payload != sigv4.Unsigned && string(caller.Payload) != signed.BodyHash:
+	case signer == nil || signer.Payload != sigv4.Unsigned && string(signer.Payload) != signed.BodyHash:
 		return nil, denied(errors.New("the signature does not cover this request"), "")
 	}
-	return caller.Identity, nil
+	return signer.Identity, nil
 }

@@ -17,7 +17,7 @@
 // Every route except /healthz and /readyz requires credentials: the bearer token in
 // DIR/admin-token (mode 0600), an IAM signature from the root account, or for /metrics the
 // metrics token. One port speaks TLS and plain HTTP, and other hosts must use TLS. A dev
-// cluster on a loopback address requires no credentials, but rejects requests whose Host
+// cluster on a loopback address requires no credentials of [Config.LocalUsers], but rejects requests whose Host
 // header is not local. Cross-origin requests from browsers are always rejected.
 //
 // # Authorization

@@ -19,6 +19,7 @@ import (
 	"github.com/cairn-storage/cairn/server"
 	"github.com/cairn-storage/cairn/server/offsite"
 	"github.com/cairn-storage/cairn/server/offsite/single"
+	"github.com/cairn-storage/cairn/store"
 )
 
 func newOffsiteCommand(g *global) *cobra.Command {
@@ -186,7 +187,7 @@ func (f *pointFlags) contents(ctx context.Context, g *global) (*client.OffsiteCo
 		if err != nil {
 			return nil, err
 		}
-		return single.Contents(ctx, point, server.StateMachines())
+		return single.Contents(ctx, point, server.StateMachines(), func(store.Kind, string) bool { return true }) // the kit opens everything
 	}
 	api, err := g.client()
 	if err != nil {
