@@ -31,7 +31,7 @@ func (s *Service) request(c *caller.Caller, k *kms.Key, action string, keys iam.
 	if c.Who == nil || k.Owner == "" { // the cluster's keys have no policy
 		return iam.Request{Action: action, Resource: k.ARN(s.region), Owner: k.Owner, Keys: keys}, nil
 	}
-	q, err := k.Request(kms.Use{Action: strings.TrimPrefix(action, "kms:"), Keys: keys}, c.Who, c.Origin)
+	q, err := k.Request(c.Context(), kms.Use{Action: strings.TrimPrefix(action, "kms:"), Keys: keys}, c.Who, c.Origin)
 	if err != nil {
 		return iam.Request{}, err
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
-	"time"
 
 	"github.com/cairn-storage/cairn/internal/namescan"
 	"github.com/cairn-storage/cairn/store"
@@ -60,9 +59,6 @@ func (s *Service) Aliases(ctx context.Context, owner string) (all []Alias, err e
 // keyAliases is the condition key of a key's aliases. They are read from the root group, so only for
 // a policy that tests them.
 const keyAliases = "kms:resourcealiases"
-
-// aliasesTimeout bounds that read for a caller who has no context.
-const aliasesTimeout = 10 * time.Second
 
 // aliases returns the names of an account's key.
 func (k *Key) aliases(ctx context.Context) (all []string, err error) {

@@ -131,7 +131,7 @@ func (k *Key) permit(ctx context.Context, u Use) error {
 	case k.Owner == "":
 		return nil
 	}
-	r, err := k.request(ctx, u, who, from)
+	r, err := k.Request(ctx, u, who, from)
 	if err != nil {
 		return err
 	}
@@ -153,13 +153,7 @@ func denied(cause error) error {
 var shared = append([]string{"GetKeyRotationStatus", "ListGrants", "RevokeGrant"}, GrantOperations...)
 
 // Request returns the question that a use of an account's key is to IAM. from may be nil.
-func (k *Key) Request(u Use, who *iam.Identity, from *iam.Origin) (*iam.Request, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), aliasesTimeout)
-	defer cancel()
-	return k.request(ctx, u, who, from)
-}
-
-func (k *Key) request(ctx context.Context, u Use, who *iam.Identity, from *iam.Origin) (*iam.Request, error) {
+func (k *Key) Request(ctx context.Context, u Use, who *iam.Identity, from *iam.Origin) (*iam.Request, error) {
 	origin := iam.Origin{Time: clustertime.Now(), Secure: true}
 	if from != nil {
 		origin = *from

@@ -70,7 +70,7 @@ func putPolicy(q *request) (any, error) {
 		return nil, err
 	}
 	for _, o := range p.Outlines() {
-		if err := cmp.Or(q.checkActions(o.Actions), checkResources(o.Resources, f.ARN(q.cfg.Region)), checkKeys(o.Keys)); err != nil {
+		if err := cmp.Or(q.checkActions(o.Actions), checkResources(o.Resources, f.ARN(q.cfg.Region))); err != nil {
 			return nil, err
 		}
 	}
@@ -95,7 +95,7 @@ func actions() []string {
 	return all
 }
 
-// checkActions, checkResources and checkKeys refuse what can never apply: in a Deny, a slip of the pen
+// checkActions and checkResources refuse what can never apply: in a Deny, a slip of the pen
 // would leave the filesystem open unnoticed.
 func (h *Handler) checkActions(patterns []string) error {
 	for _, pattern := range patterns {
@@ -113,18 +113,6 @@ func checkResources(patterns []string, arn string) error {
 	for _, pattern := range patterns {
 		if pattern != arn && !strings.ContainsAny(pattern, "*?$") {
 			return invalidPolicy("The resource %.200q is not this filesystem, %s.", pattern, arn)
-		}
-	}
-	return nil
-}
-
-// checkKeys knows nothing of the keys of identity providers.
-func checkKeys(keys []string) error {
-	for _, key := range keys {
-		service, _, _ := strings.Cut(key, ":")
-		own := key == guard.KeyAccessPoint || key == guard.KeyMountTarget || key == fileops.KeyEncrypted || key == fileops.KeyCreateAction
-		if service == "aws" && !iam.GlobalKey(key) || service == Service && !own {
-			return invalidPolicy("There is no condition key %.80q.", key)
 		}
 	}
 	return nil

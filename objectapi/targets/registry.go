@@ -32,12 +32,12 @@ func New(names store.Names, keys *kms.Service, guard *egress.Guard) *Registry {
 // Add gives an owner, a canonical id, a target. With replace it takes the place of one that
 // has the name. Errors: [store.KindInvalid], [store.KindTooLarge], [store.KindExists].
 func (r *Registry) Add(ctx context.Context, owner string, s Spec, replace bool) (Info, error) {
-	u, err := s.check()
+	t, err := r.Draft(s)
 	if err != nil {
-		return Info{}, &store.Error{Op: "add target", Kind: store.KindInvalid, Err: err}
+		return Info{}, err
 	}
 	n := store.Name{Kind: store.NameTarget, Name: owner + "/" + s.Name, Owner: owner}
-	if n.Attrs, err = r.seal(ctx, n.Name, s, u); err != nil {
+	if n.Attrs, err = r.seal(ctx, n.Name, s, t.url); err != nil {
 		return Info{}, err
 	}
 	have, err := r.names.CreateName(ctx, n)
@@ -53,6 +53,15 @@ func (r *Registry) Add(ctx context.Context, owner string, s Spec, replace bool) 
 	}
 	info, _, err := decode(have)
 	return info, err
+}
+
+// Draft returns the target that [Registry.Add] would store, so that it can be tried first. Error: [store.KindInvalid].
+func (r *Registry) Draft(s Spec) (*Target, error) {
+	u, err := s.check()
+	if err != nil {
+		return nil, &store.Error{Op: "add target", Kind: store.KindInvalid, Err: err}
+	}
+	return &Target{Info: Info{Name: s.Name, Kind: s.Kind}, url: u, secrets: s.Secrets, ca: s.CA, guard: r.guard}, nil
 }
 
 func (r *Registry) seal(ctx context.Context, name string, s Spec, u *url.URL) ([]byte, error) {

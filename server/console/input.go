@@ -133,7 +133,7 @@ func (in *input) moment(name string, now time.Time) time.Time {
 func (in *input) policy(name string, kind policy.Kind) string {
 	document := in.text(name)
 	if document != "" {
-		if _, err := policy.Parse(kind, []byte(document)); err != nil {
+		if _, err := policy.ParseNew(kind, []byte(document)); err != nil {
 			in.reject(name, "%v", err)
 		}
 	}

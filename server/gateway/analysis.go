@@ -188,7 +188,7 @@ func (a keyAnalysis) Explain(ctx context.Context, q *analyzer.Question) (*analyz
 	if k.Owner == "" {
 		return nil, &store.Error{Op: "explain", Kind: store.KindInvalid, Resource: q.Resource, Hint: "the key belongs to the cluster and has no policy"}
 	}
-	r, err := k.Request(kms.Use{Action: action}, q.Who, q.Origin)
+	r, err := k.Request(ctx, kms.Use{Action: action}, q.Who, q.Origin)
 	if err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/cairn-storage/cairn/account/caller"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/s3client"
 	"github.com/cairn-storage/cairn/objectapi/targets"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -27,8 +28,10 @@ func (h *Targets) open(c *caller.Caller, account string) (iam.Account, error) {
 	return a, c.Proceed()
 }
 
-// probeTime bounds the test of a target.
-const probeTime = 30 * time.Second
+const (
+	probeTime  = 30 * time.Second // bounds the test of a target
+	secretTime = 3 * time.Second  // and that of a new one's secret
+)
 
 func targetOf(i targets.Info, account string) client.Target {
 	return client.Target{Name: i.Name, Account: account, Kind: string(i.Kind), Address: i.Address, Secrets: append([]string{}, i.Secrets...), Created: i.Created.Std()}
@@ -60,8 +63,27 @@ func (h *Targets) Add(c *caller.Caller, account string, q TargetRequest) (*clien
 	if err != nil {
 		return nil, err
 	}
+	if err := h.checkSecret(c.Context(), q.Spec); err != nil {
+		return nil, err
+	}
 	i, err := h.Registry.Add(c.Context(), a.CanonicalID, q.Spec, q.Replace)
 	return new(targetOf(i, a.Name)), err
+}
+
+// checkSecret refuses a secret that a store says is wrong, which could replace one that works. A store
+// that is away, or that does not know the key yet, says nothing about it.
+func (h *Targets) checkSecret(ctx context.Context, s targets.Spec) error {
+	t, err := h.Registry.Draft(s)
+	if err != nil || t.Kind != targets.S3 {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, secretTime)
+	defer cancel()
+	err = h.Probe(ctx, t)
+	if s3client.Code(err) != "SignatureDoesNotMatch" {
+		return nil
+	}
+	return &store.Error{Op: "add target", Kind: store.KindInvalid, Resource: s.Name, Err: err, Hint: "check secret_key; nothing was changed"}
 }
 
 // Remove removes one.
