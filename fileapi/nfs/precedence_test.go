@@ -29,7 +29,9 @@ func TestMostSpecificNetworkDecides(t *testing.T) {
 	of := func(network string) export.Rule { return export.Rule{Network: must(export.ParseNetwork(network))} }
 	bubble(t, func(t *testing.T, e *env) {
 		require.NoError(t, e.mount("10.0.0.2").Chmod(ctx, 0o777))
-		e.change(func(s *catalog.Settings) { s.AccessPoints = []catalog.AccessPoint{{ID: a, Path: "/"}, {ID: b, Path: "/"}} })
+		e.change(func(s *catalog.Settings) {
+			s.AccessPoints = []catalog.AccessPoint{{ID: a, Path: "/"}, {ID: b, Path: "/"}}
+		})
 		e.allow(
 			export.Rule{Network: of("10.0.0.7").Network, ReadOnly: true},
 			of("10.0.0.0/28"),
