@@ -176,6 +176,7 @@ type drawer struct {
 	*rand.Rand
 	action string
 	arns   []string // of the targets
+	narrow bool     // it draws no pattern that covers other actions, and no condition on what a request asks for
 }
 
 func pick[T any](d drawer, all ...T) T { return all[d.IntN(len(all))] }
@@ -184,20 +185,26 @@ func pick[T any](d drawer, all ...T) T { return all[d.IntN(len(all))] }
 // reads that the console makes first.
 func (d drawer) pattern() string {
 	service, name, _ := strings.Cut(d.action, ":")
+	if d.narrow {
+		return pick(d, d.action, service+":"+strings.ToUpper(name), service+":?"+name[1:])
+	}
 	return pick(d, d.action, service+":"+strings.ToUpper(name), service+":"+name[:3]+"*", service+":Restore*")
 }
 
 func (d drawer) condition() object {
-	return pick(d,
+	all := []object{
 		nil, nil,
-		object{"StringEquals": object{"aws:ResourceTag/env": "prod"}},
-		object{"StringNotEquals": object{"aws:ResourceTag/env": "prod"}},
-		object{"BoolIfExists": object{"aws:MultiFactorAuthPresent": "false"}},
-		object{"Bool": object{"aws:MultiFactorAuthPresent": "true"}},
-		object{"IpAddress": object{"aws:SourceIp": pick(d, "127.0.0.0/8", "192.0.2.0/24")}},
-		object{"Bool": object{"aws:SecureTransport": pick(d, "true", "false")}},
-		object{"NumericGreaterThan": object{"ec2:VolumeSize": "4"}},
-	)
+		{"StringEquals": object{"aws:ResourceTag/env": "prod"}},
+		{"StringNotEquals": object{"aws:ResourceTag/env": "prod"}},
+		{"BoolIfExists": object{"aws:MultiFactorAuthPresent": "false"}},
+		{"Bool": object{"aws:MultiFactorAuthPresent": "true"}},
+		{"IpAddress": object{"aws:SourceIp": pick(d, "127.0.0.0/8", "192.0.2.0/24")}},
+		{"Bool": object{"aws:SecureTransport": pick(d, "true", "false")}},
+	}
+	if !d.narrow {
+		all = append(all, object{"NumericGreaterThan": object{"ec2:VolumeSize": "4"}})
+	}
+	return pick(d, all...)
 }
 
 func (d drawer) statement(effect string) object {
@@ -293,7 +300,7 @@ func TestAPIsAgreeOnDenials(t *testing.T) {
 		}
 		boundary := w.newPolicy(t, limit...)
 		set := func(p *principal, statements []object) {
-			w.root.query(t, "iam", "PutUserPolicy", "UserName", p.name, "PolicyName", "p", "PolicyDocument", document(statements...)).ok(t)
+			p.setPolicy(t, statements...)
 			w.root.query(t, "iam", "PutUserPermissionsBoundary", "UserName", p.name, "PermissionsBoundary", boundary).ok(t)
 		}
 		set(user, identity)

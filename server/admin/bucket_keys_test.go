@@ -11,11 +11,12 @@ import (
 	"github.com/cairn-storage/cairn/account/kms/rootkey"
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/node/local"
+	"github.com/cairn-storage/cairn/server"
 )
 
 // withNodeDown returns a client of a cluster that has the bucket photos, and has lost c1.
 func withNodeDown(t *testing.T, rootKeys ...rootkey.Key) *client.Client {
-	cluster, info := startCluster(t, local.Layout{Zones: 3, Nodes: 1}, rootKeys...)
+	cluster, info := startCluster(t, local.Layout{Zones: 3, Nodes: 1}, func(c *server.Config) { c.RootKeys = rootKeys })
 	c := must(client.New(client.Config{Address: info.URL, Token: info.Token}))(t)
 	require.NoError(t, c.CreateBucket(t.Context(), client.CreateBucketRequest{Name: "photos"}))
 	require.EventuallyWithT(t, func(collect *assert.CollectT) {

@@ -9,7 +9,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/cairn-storage/cairn/account/kms/rootkey"
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/local"
@@ -17,12 +16,12 @@ import (
 )
 
 // startNode runs a one-node cluster with all services and returns how to reach it.
-func startNode(t *testing.T) *client.ServerInfo {
-	_, info := startCluster(t, local.Layout{Zones: 1, Nodes: 1})
+func startNode(t *testing.T, changes ...func(*server.Config)) *client.ServerInfo {
+	_, info := startCluster(t, local.Layout{Zones: 1, Nodes: 1}, changes...)
 	return info
 }
 
-func startCluster(t *testing.T, layout local.Layout, rootKeys ...rootkey.Key) (*local.Cell, *client.ServerInfo) {
+func startCluster(t *testing.T, layout local.Layout, changes ...func(*server.Config)) (*local.Cell, *client.ServerInfo) {
 	const anyPort = "127.0.0.1:0"
 	dir, log := t.TempDir(), slog.New(slog.DiscardHandler)
 	cluster, err := local.Open(t.Context(), local.Config{
@@ -31,11 +30,15 @@ func startCluster(t *testing.T, layout local.Layout, rootKeys ...rootkey.Key) (*
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, cluster.Close()) })
 	require.NoError(t, cluster.WaitReady(t.Context()))
-	s, err := server.Start(t.Context(), server.Config{
+	cfg := server.Config{
 		Settings: config.Config{Dir: dir, Region: "us-east-1", Admin: anyPort, S3: anyPort, NBD: anyPort, Files: anyPort},
 		Engine:   cluster, Names: cluster.Store(), Nodes: cluster.Live,
-		Founder: true, Logger: log, RequestLogger: log, RootKeys: rootKeys,
-	})
+		Founder: true, Logger: log, RequestLogger: log,
+	}
+	for _, change := range changes {
+		change(&cfg)
+	}
+	s, err := server.Start(t.Context(), cfg)
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, s.Close()) })
 	info, err := client.ReadServerInfo(dir)

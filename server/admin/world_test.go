@@ -21,6 +21,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/node/config"
+	"github.com/cairn-storage/cairn/server"
 )
 
 // world is a node that is called through the AWS APIs, the admin API and the console.
@@ -30,10 +32,20 @@ type world struct {
 	root    *principal
 	account string // the number of the root account
 	names   int
+	point   string // the newest off-site point
 }
 
-func newWorld(t *testing.T) *world {
-	w := &world{ServerInfo: startNode(t)}
+// withOffsite gives a node an off-site backup.
+func withOffsite(t *testing.T) func(*server.Config) {
+	target := t.TempDir()
+	return func(c *server.Config) {
+		c.Settings.Offsite = config.Default().Offsite
+		c.Settings.Offsite.Target = target
+	}
+}
+
+func newWorld(t *testing.T, changes ...func(*server.Config)) *world {
+	w := &world{ServerInfo: startNode(t, changes...)}
 	w.api = must(client.New(client.Config{Address: w.URL, Token: w.Token}))(t)
 	w.root = w.rootOf(t, "root")
 	w.account = must(w.api.ListAccounts(t.Context()))(t)[0].AccountID
@@ -90,6 +102,10 @@ func (p *principal) newUser(t *testing.T, statements ...object) *principal {
 		p.query(t, "iam", "PutUserPolicy", "UserName", u.name, "PolicyName", "p", "PolicyDocument", document(statements...)).ok(t)
 	}
 	return u
+}
+
+func (p *principal) setPolicy(t *testing.T, statements ...object) {
+	p.root.query(t, "iam", "PutUserPolicy", "UserName", p.name, "PolicyName", "p", "PolicyDocument", document(statements...)).ok(t)
 }
 
 func (w *world) userWith(t *testing.T, builtIn string) *principal {
@@ -203,8 +219,8 @@ func (p *principal) console(t *testing.T, path string, pairs ...string) reply {
 }
 
 // explain returns the verdict of the console's page "Why denied?" about the principal itself.
-func (p *principal) explain(t *testing.T, action, resource string) (denied bool, page string) {
-	page = p.console(t, "/explain?"+form("action", action, "resource", resource)).ok(t).body
+func (p *principal) explain(t *testing.T, action, resource string, pairs ...string) (denied bool, page string) {
+	page = p.console(t, "/explain?"+form(append(pairs, "action", action, "resource", resource)...)).ok(t).body
 	denied = strings.Contains(page, "is not authorized to perform")
 	require.NotEqual(t, denied, strings.Contains(page, "is authorized to perform"), page)
 	return denied, page

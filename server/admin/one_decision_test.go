@@ -1,0 +1,161 @@
+package admin_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/server"
+)
+
+// restoreAs restores a bucket from the newest point.
+func restoreAs(t *testing.T, p *principal, name, prefix string) (copied string, r reply) {
+	copied = p.newName()
+	request := client.OffsiteRestoreRequest{Kind: "bucket", Name: name, Path: prefix, NewName: copied}
+	return copied, p.send(t, "cairn", "POST /v1/offsite/restore", toJSON(request))
+}
+
+func TestARestoreRunsAsItsCaller(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, withOffsite(t))
+	must(w.api.CreateAccount(t.Context(), "acme"))(t)
+	w.furnish(t, "acme")
+	w.root.send(t, "s3", "PUT /payroll", "").ok(t)
+	w.root.send(t, "s3", "PUT /payroll/hr/salaries", "secret").ok(t)
+	w.root.send(t, "s3", "PUT /payroll/open/menu", "soup").ok(t)
+	point := must(w.api.RunOffsite(t.Context(), nil))(t).ID
+	u := w.root.newUser(t, allow("*"), deny("arn:aws:s3:::payroll/hr/*", "s3:GetObject*"))
+
+	copied, r := restoreAs(t, u, "payroll", "")
+	require.True(t, r.refused(t), r.body)
+	require.Equal(t, http.StatusNotFound, w.root.send(t, "s3", "HEAD /"+copied, "").status)
+
+	copied, r = restoreAs(t, u, "payroll", "open/")
+	require.False(t, r.refused(t), r.body)
+	require.Equal(t, "soup", u.send(t, "s3", "GET /"+copied+"/open/menu", "").ok(t).body)
+	records := toJSON(must(w.api.SearchAudit(t.Context(), client.AuditQuery{Name: "POST /v1/offsite/restore", User: u.name}))(t).Records)
+	require.Contains(t, records, `"arn:aws:s3:::payroll"`)
+	require.Contains(t, records, `"arn:aws:s3:::`+copied+`"`)
+
+	t.Run("a denial in today's bucket policy holds for an older point", func(t *testing.T) {
+		w.root.send(t, "s3", "PUT /payroll?policy", document(onResource(deny("arn:aws:s3:::payroll/*", "s3:GetObject"), ""))).ok(t)
+		_, r := restoreAs(t, u, "payroll", "open/")
+		require.True(t, r.refused(t), r.body)
+	})
+
+	t.Run("a point shows and gives nothing of accounts that the caller does not read", func(t *testing.T) {
+		contents := u.admin(t, "GET /v1/offsite/points/"+point).ok(t).body
+		require.Contains(t, contents, "payroll")
+		require.NotContains(t, contents, "acme")
+		copied, _ := restoreAs(t, u, "of-acme", "")
+		require.NotContains(t, w.root.admin(t, "GET /v1/buckets").ok(t).body, copied)
+		require.Contains(t, w.userWith(t, "CairnAdministratorAccess").admin(t, "GET /v1/offsite/points/"+point).ok(t).body, "of-acme")
+	})
+}
+
+func TestTwoWaysToDoOneThingAgree(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+
+	t.Run("a volume without a zone could be in a denied one", func(t *testing.T) {
+		zone := w.root.query(t, "ec2", "DescribeAvailabilityZones").ok(t).element("zoneName")
+		u := w.root.newUser(t, allow("*"), denyIf("ec2:CreateVolume", "StringEquals", "ec2:AvailabilityZone", zone))
+		require.True(t, u.query(t, "ec2", "CreateVolume", "Size", "1", "AvailabilityZone", zone).denied(t))
+		require.True(t, u.admin(t, "POST /v1/volumes", object{"size_gib": 1}).denied(t))
+		require.True(t, u.admin(t, "POST /v1/volumes", object{"size_gib": 1, "zone": zone}).denied(t))
+		u.setPolicy(t, allow("*"), denyIf("ec2:CreateVolume", "StringNotEquals", "ec2:AvailabilityZone", zone))
+		u.admin(t, "POST /v1/volumes", object{"size_gib": 1, "zone": zone}).ok(t)
+	})
+
+	t.Run("a denial of IAM stops no deletion of a volume", func(t *testing.T) {
+		u := w.root.newUser(t, allow("*"), deny("*", "iam:*"))
+		u.query(t, "ec2", "DeleteVolume", "VolumeId", newVolume(t, w, "test", nil).id).ok(t)
+		u.admin(t, "DELETE /v1/volumes/"+newVolume(t, w, "test", nil).id).ok(t)
+	})
+
+	t.Run("an export gives no right that its author is denied", func(t *testing.T) {
+		f := newFilesystem(t, w, "test", nil)
+		export := func(denied string, rule object) reply {
+			rule["network"] = "192.0.2.0/24"
+			u := w.root.newUser(t, allow("*"), deny("*", "elasticfilesystem:"+denied))
+			return u.admin(t, "PATCH /v1/files/"+f.name+"/nfs", object{"enabled": true, "allow": []object{rule}})
+		}
+		require.True(t, export("Client*", object{"read_only": true}).denied(t))
+		require.True(t, export("ClientWrite", object{}).denied(t))
+		require.True(t, export("ClientRootAccess", object{"root": true}).denied(t))
+		require.False(t, must(w.api.GetNFSExport(t.Context(), f.name))(t).Enabled)
+		export("ClientRootAccess", object{}).ok(t)
+
+		u := w.root.newUser(t, allow("*"), deny("*", "elasticfilesystem:ClientRootAccess"))
+		open := object{"Policy": document(onResource(allow("elasticfilesystem:Client*"), f.arn))}
+		require.True(t, u.efs(t, "PUT", "file-systems/"+f.id+"/policy", open).denied(t))
+	})
+
+	t.Run("an exposed directory obeys the denials of mounts", func(t *testing.T) {
+		b := exposedBucket(t, w, "test", nil)
+		w.root.send(t, "s3", "PUT /"+b.name+"/a", "x").ok(t)
+		for action, reads := range map[string]bool{"ClientMount": false, "ClientWrite": true, "ClientRootAccess": false} {
+			u := w.root.newUser(t, allow("s3:*"), deny("*", "elasticfilesystem:"+action))
+			require.Equal(t, !reads, u.send(t, "s3", "GET /"+b.name+"/a", "").denied(t), action)
+			require.Equal(t, !reads, u.send(t, "s3", "GET /"+b.name, "").denied(t), action)
+			require.True(t, u.send(t, "s3", "PUT /"+b.name+"/a", "y").denied(t), action)
+			require.True(t, u.send(t, "s3", "DELETE /"+b.name+"/a", "").denied(t), action)
+		}
+		u := w.root.newUser(t, allow("s3:*"))
+		require.Equal(t, "x", u.send(t, "s3", "GET /"+b.name+"/a", "").ok(t).body)
+		f := must(w.api.GetFilesystem(t.Context(), b.name))(t)
+		closed := object{"Policy": document(onResource(deny("*", "elasticfilesystem:ClientMount"), ""))}
+		w.root.efs(t, "PUT", "file-systems/"+f.ID+"/policy", closed).ok(t)
+		require.True(t, u.send(t, "s3", "GET /"+b.name+"/a", "").denied(t))
+	})
+
+	t.Run("a lifecycle dry run names no key of a denied prefix", func(t *testing.T) {
+		b := newBucket(t, w, "", nil)
+		u := w.root.newUser(t, allow("*"), denyIf("s3:ListBucket", "StringLike", "s3:prefix", "hr/*"))
+		require.True(t, u.admin(t, "POST /v1/buckets/"+b.name+"/lifecycle/preview", object{}).denied(t))
+	})
+}
+
+func TestTheConsoleOffersWhatIsAllowed(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, withOffsite(t))
+	w.root.send(t, "s3", "PUT /home", "").ok(t)
+	must(w.api.RunOffsite(t.Context(), nil))(t)
+	list := object{"Effect": "Allow", "Action": "s3:ListBucket", "Resource": "arn:aws:s3:::home", "Condition": object{"StringLike": object{"s3:prefix": "ann/*"}}}
+	ann := w.root.newUser(t, list, object{"Effect": "Allow", "Action": "s3:*Object", "Resource": "arn:aws:s3:::home/ann/*"})
+	administrator := w.userWith(t, "AdministratorAccess")
+	for _, c := range []struct {
+		by         *principal
+		page, link string
+		allowed    bool
+	}{
+		{ann, "/buckets/home?prefix=ann/", "/buckets/home/usage", false},
+		{administrator, "/buckets/home", "/buckets/home/usage", true},
+		{administrator, "/operations/backups", "/trace", false},
+		{w.userWith(t, "CairnAdministratorAccess"), "/operations/backups", "/trace", true},
+		{w.userWith(t, "PowerUserAccess"), "/operations/backups", "/operations/points", false},
+		{administrator, "/operations/backups", "/operations/points", true},
+	} {
+		page := c.by.console(t, c.page).ok(t).body
+		require.Equal(t, c.allowed, strings.Contains(page, `href="`+c.link+`"`), "%s on %s", c.link, c.page)
+		require.Equal(t, !c.allowed, c.by.console(t, c.link).denied(t), c.link)
+	}
+}
+
+func TestATargetKeepsItsSecretAgainstAWrongOne(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, func(c *server.Config) { c.Settings.EgressAllow = []string{"127.0.0.1"} })
+	add := func(secret string) reply {
+		secrets := object{"access_key": w.root.keys.AccessKeyID, "secret_key": secret}
+		return w.root.admin(t, "POST /v1/targets", object{"name": "dr", "kind": "s3", "url": w.S3, "secrets": secrets, "replace": true})
+	}
+	add(w.root.keys.SecretAccessKey).ok(t)
+	w.root.admin(t, "POST /v1/targets/dr/test").ok(t)
+	refusal := add("not-the-secret")
+	require.Equal(t, http.StatusBadRequest, refusal.status)
+	require.Contains(t, refusal.body, "SignatureDoesNotMatch")
+	w.root.admin(t, "POST /v1/targets/dr/test").ok(t)
+}
