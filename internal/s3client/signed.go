@@ -27,7 +27,8 @@ func (s *Signed) RoundTrip(r *http.Request) (*http.Response, error) {
 	r = r.Clone(r.Context())
 	r.Header.Set("X-Amz-Content-Sha256", payload)
 	key := aws.Credentials{AccessKeyID: s.AccessKey, SecretAccessKey: s.Secret, SessionToken: s.Token}
-	if err := (outbound.Signer{}).SignHTTP(r.Context(), key, r, payload, "s3", s.Region, time.Now()); err != nil {
+	err := outbound.Signer{}.SignHTTP(r.Context(), key, r, payload, "s3", s.Region, time.Now())
+	if err != nil {
 		return nil, err
 	}
 	return outbound.Watch(s.Next.RoundTrip, s.Stall)(r)

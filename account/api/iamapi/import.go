@@ -182,7 +182,8 @@ func (m *importer) open(c *call, k *kind, sourceName string) (*entity, error) {
 
 // setDocument ignores AWS's limit on the size of a policy, which other stores do not have.
 func setDocument(c *call, e *entity, document string) error {
-	if _, err := policy.ParseNew(policy.OfIdentity, []byte(document)); err != nil {
+	_, err := policy.ParseNew(policy.OfIdentity, []byte(document))
+	if err != nil {
 		return notImported(err.Error())
 	}
 	if p := e.policy; p.Document() != document {

@@ -29,7 +29,8 @@ type limits struct {
 // limit puts policies on a session in an account.
 func (s *service) limit(ctx context.Context, session *iam.Session, accountID string, in limits) error {
 	if in.Policy != nil {
-		if _, err := policy.ParseNew(policy.OfIdentity, []byte(*in.Policy)); err != nil {
+		_, err := policy.ParseNew(policy.OfIdentity, []byte(*in.Policy))
+		if err != nil {
 			return bad("MalformedPolicyDocument", "%v", err)
 		}
 		session.Policy = *in.Policy
