@@ -30,7 +30,8 @@ func (c *Caller) Open(action string, narrow ...string) error {
 	c.everyAccount = access.EveryAccount
 	if action == iam.ActionAdminister && !c.everyAccount {
 		// Who may make a root key could change other accounts with it anyway.
-		c.everyAccount = c.May(iam.Request{Action: action, Resource: "*"}) && c.RequireRoot() == nil
+		own := c.Unimplied()
+		c.everyAccount = own.May(iam.Request{Action: action, Resource: "*"}) && own.RequireRoot() == nil
 	}
 	return nil
 }

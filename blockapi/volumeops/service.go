@@ -61,7 +61,7 @@ func (s *Service) volume(c *caller.Caller, action, name string, keys ...iam.Keys
 	v, err := s.volumes.Resolve(c.Context(), c.Scope(), name)
 	if store.Is(err, store.KindNotFound) && c.Who != nil {
 		missing := permit.Missing(s.region, permit.VolumeARN(s.region, c.Who.CanonicalID, name))
-		err = cmp.Or(authorize(c, action, missing.With(keys...)), err)
+		err = cmp.Or(authorize(c.Viewer(), action, missing.With(keys...)), err)
 	}
 	if err != nil {
 		return nil, err
@@ -78,7 +78,7 @@ func (s *Service) snapshot(c *caller.Caller, action, name string, keys ...iam.Ke
 	}
 	if store.Is(err, store.KindNotFound) {
 		missing := permit.Missing(s.region, permit.SnapshotARN(s.region, name))
-		err = cmp.Or(authorize(c, action, missing.With(keys...)), err)
+		err = cmp.Or(authorize(c.Viewer(), action, missing.With(keys...)), err)
 	}
 	if err != nil {
 		return nil, err

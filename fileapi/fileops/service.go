@@ -119,7 +119,7 @@ func (s *Service) Locate(c *caller.Caller, name string, keys iam.Keys, action st
 		return nil, err
 	}
 	q := iam.Request{Action: action, Resource: catalog.ARN(s.region, c.Who.CanonicalID, "file-system/"+name), Keys: keys}
-	return nil, cmp.Or(c.Authorize(q), err)
+	return nil, cmp.Or(c.Viewer().Authorize(q), err) // the audit names no resource that does not exist
 }
 
 // Open is the whole authorization of an operation that needs some actions on one filesystem.

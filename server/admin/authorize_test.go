@@ -45,15 +45,16 @@ func (h holdings) call(t *testing.T, p *principal, pattern string) reply {
 		"{name}", h.account, "{account}", h.account, "{chunk}", "0", "{share}", "s", "{snapshot}", "s",
 	).Replace(pattern)
 	body := map[string]object{
-		"POST /v1/volumes":         {"name": "copy", "from": h.volume},
-		"POST /v1/files":           {"name": "new", "account": h.account},
-		"POST /v1/buckets":         {"name": "new", "account": h.account},
-		"POST /v1/iam/keys":        {"account": h.account},
-		"POST /v1/iam/keys/import": {"account": h.account},
-		"POST /v1/iam/mfa":         {"account": h.account},
-		"POST /v1/iam/import":      {"account": h.account},
-		"POST /v1/iam/explain":     {"as": h.account, "action": "s3:ListBucket", "resource": "*"},
-		"PATCH /v1/files/{fs}":     {"trash_days": 1},
+		"POST /v1/volumes":                       {"name": "copy", "from": h.volume},
+		"POST /v1/files":                         {"name": "new", "account": h.account},
+		"POST /v1/buckets":                       {"name": "new", "account": h.account},
+		"POST /v1/iam/keys":                      {"account": h.account},
+		"POST /v1/iam/keys/import":               {"account": h.account},
+		"POST /v1/iam/mfa":                       {"account": h.account},
+		"POST /v1/iam/import":                    {"account": h.account},
+		"POST /v1/iam/explain":                   {"as": h.account, "action": "s3:ListBucket", "resource": "*"},
+		"POST /v1/volumes/{volume}/reservations": {"step": "register", "host": "h", "key": "1"},
+		"PATCH /v1/files/{fs}":                   {"trash_days": 1},
 	}[pattern]
 	if body == nil {
 		body = object{}
@@ -159,7 +160,9 @@ func TestPolicies(t *testing.T) {
 		require.Contains(t, reader.admin(t, "GET /v1/volumes").ok(t).body, other.volume)
 		must(w.api.CreateAccount(t.Context(), "spare"))(t)
 		spare := w.furnish(t, "spare")
-		for _, pattern := range routesLike(t, storage+`|/iam/(keys|mfa|import)`) {
+		patterns := routesLike(t, storage+`|/iam/(keys|mfa|import)`)
+		slices.Sort(patterns)
+		for _, pattern := range slices.Backward(patterns) { // so that DELETE comes last
 			r := spare.call(t, administrator, pattern)
 			// A certificate stands for the caller itself, who needs the action of EC2.
 			assert.Equal(t, pattern == "POST /v1/volume-certificates", r.status == http.StatusForbidden, "%s: %s", pattern, r.body)

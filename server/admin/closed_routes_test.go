@@ -63,6 +63,6 @@ func TestClosedRoutes(t *testing.T) {
 
 		assert.NotContains(t, resources(w.userWith(t, "ReadOnlyAccess"), "", "DELETE /v1/files/of-acme", "DeleteFileSystem"), "arn:")
 		tenant := w.rootOf(t, "acme").newUser(t, allow("*"))
-		assert.NotContains(t, resources(tenant, "acme", "POST /v1/keys/of-root/disable", "DisableKey"), "arn:")
+		assert.NotContains(t, resources(tenant, "acme", "POST /v1/keys/of-root/disable", "POST /v1/keys/{key}/disable"), "arn:")
 	})
 }

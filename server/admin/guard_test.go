@@ -107,9 +107,9 @@ func TestDevRefusesWebPages(t *testing.T) {
 	require.Equal(t, http.StatusForbidden, code)
 	code, _ = call(t, s, "POST", "/v1/zones/a/kill", "", func(r *http.Request) { r.Header.Set("Origin", "http://evil.example") })
 	require.Equal(t, http.StatusForbidden, code)
-	code, _ = call(t, s, "GET", "/v1/iam/keys", "", func(r *http.Request) { r.Host = "evil.example:9001" })
+	code, _ = call(t, s, "GET", "/v1/iam/accounts", "", func(r *http.Request) { r.Host = "evil.example:9001" })
 	require.Equal(t, http.StatusForbidden, code, "a name that resolves to this machine is not this machine")
-	code, _ = call(t, s, "GET", "/v1/iam/keys", "", func(r *http.Request) { r.Host = "localhost" })
+	code, _ = call(t, s, "GET", "/v1/iam/accounts", "", func(r *http.Request) { r.Host = "localhost" })
 	require.Equal(t, http.StatusOK, code)
 }
 

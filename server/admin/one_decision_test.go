@@ -1,6 +1,7 @@
 package admin_test
 
 import (
+	"encoding/json"
 	"net/http"
 	"strings"
 	"testing"
@@ -90,7 +91,10 @@ func TestTwoWaysToDoOneThingAgree(t *testing.T) {
 		export("ClientRootAccess", object{}).ok(t)
 
 		u := w.root.newUser(t, allow("*"), deny("*", "elasticfilesystem:ClientRootAccess"))
-		open := object{"Policy": document(onResource(allow("elasticfilesystem:Client*"), f.arn))}
+		w.root.admin(t, "PATCH /v1/files/"+f.name+"/nfs", object{"enabled": true, "allow": []object{{"network": "192.0.2.0/24", "root": true}}}).ok(t)
+		var open object
+		require.NoError(t, json.Unmarshal([]byte(w.root.efs(t, "GET", "file-systems/"+f.id+"/policy").ok(t).body), &open))
+		delete(open, "FileSystemId")
 		require.True(t, u.efs(t, "PUT", "file-systems/"+f.id+"/policy", open).denied(t))
 	})
 
@@ -134,8 +138,8 @@ func TestTheConsoleOffersWhatIsAllowed(t *testing.T) {
 	}{
 		{ann, "/buckets/home?prefix=ann/", "/buckets/home/usage", false},
 		{administrator, "/buckets/home", "/buckets/home/usage", true},
-		{administrator, "/operations/backups", "/trace", false},
-		{w.userWith(t, "CairnAdministratorAccess"), "/operations/backups", "/trace", true},
+		{administrator, "/audit", "/trace", false},
+		{w.userWith(t, "CairnAdministratorAccess"), "/audit", "/trace", true},
 		{w.userWith(t, "PowerUserAccess"), "/operations/backups", "/operations/points", false},
 		{administrator, "/operations/backups", "/operations/points", true},
 	} {

@@ -64,7 +64,7 @@ func with(kind resourceType, route, body string) resourceType {
 }
 
 func exposedBucket(t *testing.T, w *world, env string, _ object) target {
-	x := with(newFilesystem, "POST /v1/files/{fs}/buckets", `{"bucket": "NAME", "path": "/", "uid": 0}`)(t, w, env, nil)
+	x := with(newFilesystem, "POST /v1/files/{fs}/buckets", `{"bucket": "NAME", "path": "/", "uid": 0, "gid": 0}`)(t, w, env, nil)
 	return target{x.name, x.name, "arn:aws:s3:::" + x.name}
 }
 
@@ -101,10 +101,8 @@ var needies = []needy{
 	{"PUT /v1/snapshots/{id}/chunks/{chunk}", newSnapshot, "ebs:PutSnapshotBlock", "", ""},
 	{"DELETE /v1/snapshots/{id}", newSnapshot, "ec2:DeleteSnapshot", "", "/snapshots/ID/delete?confirm=s"},
 	{"POST /v1/snapshots/{id}/restore", deletedSnapshot, "ec2:RestoreSnapshotFromRecycleBin", "", ""},
-	{"GET /v1/schedules", anything, "ec2:DescribeSnapshots", "", ""},
 	{"POST /v1/schedules", snapshots, "ec2:DeleteSnapshot*", "{}", ""},
 	{"DELETE /v1/schedules/{name}", snapshots, "ec2:DeleteSnapshot*", "", ""},
-	{"GET /v1/retentions", anything, "ec2:DescribeSnapshots", "", ""},
 	{"POST /v1/retentions", everyVolume, "ec2:DeleteVolume*", "{}", ""},
 	{"DELETE /v1/retentions/{name}", everyVolume, "ec2:DeleteVolume*", "", ""},
 
@@ -128,7 +126,7 @@ var needies = []needy{
 	{"POST /v1/files/{fs}/restore", newFilesystem, "efs:Restore efs:ClientWrite", `{"path": "/a"}`, "/filesystems/ID/trash/restore?path=/a&submit=on"},
 	{"POST /v1/files/{fs}/restore", newFilesystem, "efs:Restore efs:ClientWrite efs:ClientMount efs:ClientRootAccess", `{"path": "/", "dry_run": true}`, ""},
 	{"GET /v1/files/{fs}/buckets", newFilesystem, "efs:DescribeFileSystems", "", ""},
-	{"POST /v1/files/{fs}/buckets", newFilesystem, "efs:ClientMount efs:ClientWrite efs:ClientRootAccess", `{"bucket": "NEW", "path": "/", "uid": 0}`, ""},
+	{"POST /v1/files/{fs}/buckets", newFilesystem, "efs:ClientMount efs:ClientWrite efs:ClientRootAccess", `{"bucket": "NEW", "path": "/", "uid": 0, "gid": 0}`, ""},
 	{"DELETE /v1/files/{fs}/buckets/{bucket}", exposedBucket, "s3:DeleteBucket", "", ""},
 	{"POST /v1/files/{fs}/replication", newFilesystem, "efs:CreateReplicationConfiguration efs:ReplicationRead", `{"to": "NEW"}`, ""},
 	{"DELETE /v1/files/{fs}/replication", newFilesystem, "efs:DeleteReplicationConfiguration", "", ""},
@@ -199,7 +197,7 @@ var elsewhere = []string{"POST /v1/volumes/{volume}/snapshots", "POST /v1/files"
 // only leave out what the caller may not read.
 var ofTheCluster = regexp.MustCompile(`^/$| /(healthz|readyz|metrics|debug)| /v1/(` +
 	`status|nodes|zones|doctor|census|durability|usage$|load|history|trace|jobs|scrub|plan|apply|recover|disks|upgrade|backup|restore|token|metrics-token|ca|identity|` +
-	`bucket-keys/rewrap|offsite/(kit|verify)|targets/|iam/accounts/\{name\}/|iam/findings|iam/explain)|^GET /v1/(ranges|targets|iam/accounts|iam/keys)$`)
+	`bucket-keys/rewrap|offsite/(kit|verify)|targets/|iam/accounts/\{name\}/|iam/findings|iam/explain)|^GET /v1/(ranges|schedules|retentions|targets|iam/accounts|iam/keys)$`)
 
 func TestEveryOperationIsDrawn(t *testing.T) {
 	for _, pattern := range admin.RoutePatterns(t) {
@@ -233,7 +231,7 @@ func (n needy) viaConsole(t *testing.T, p *principal, x target) reply {
 func (r reply) refused(t *testing.T) bool {
 	t.Helper()
 	require.Less(t, r.status, 500, r.body)
-	return r.status == http.StatusForbidden || strings.Contains(r.body, `"kind":"denied"`)
+	return r.status == http.StatusForbidden || strings.HasPrefix(r.body, "{") && strings.Contains(r.body, "is not authorized")
 }
 
 // need is an action on a resource, with the keys that explain it.

@@ -35,7 +35,7 @@ func TestChangesDoNotReadOtherAccounts(t *testing.T) {
 		{"POST /v1/volumes", object{"name": "b", "from": other.volume}},
 		{"POST /v1/files/of-root/shares", object{"name": "s", "from": object{"filesystem": "of-acme", "snapshot": "s", "path": "/"}}},
 		{"POST /v1/files/of-acme/restore", object{"path": "/", "dry_run": true}},
-		{"POST /v1/volumes/" + other.volume + "/reservations", object{"action": "register", "host": "h", "key": "1"}},
+		{"POST /v1/volumes/" + other.volume + "/reservations", object{"step": "register", "host": "h", "key": "1"}},
 		{"POST /v1/buckets/of-acme/replication/retry", nil},
 		{"POST /v1/bucket-signers/of-acme", nil},
 		{"POST /v1/ranges/split", object{"name": "of-acme", "key": "m"}},
