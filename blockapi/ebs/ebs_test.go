@@ -31,6 +31,7 @@ import (
 // env is the API over a store in memory, with two users.
 type env struct {
 	*Handler
+	control    *control.Service
 	t          testing.TB
 	alice, bob iam.Key
 	world      iamtest.World
@@ -47,12 +48,13 @@ func newEnv(t testing.TB) *env {
 		return k
 	}
 	log := slog.New(slog.DiscardHandler)
+	volumes := control.New(control.Config{Store: mem, Keys: controltest.Keys(mem), Host: controltest.NewHost(t, mem), Logger: log})
 	h, err := New(Config{
-		Volumes: volumeops.New(control.New(control.Config{Store: mem, Keys: controltest.Keys(mem), Host: controltest.NewHost(t, mem), Logger: log}), "us-east-1", nil),
+		Volumes: volumeops.New(volumes, "us-east-1", nil),
 		IAM:     users, Region: "us-east-1", Logger: log,
 	})
 	require.NoError(t, err)
-	return &env{h, t, key("alice"), key("bob"), iamtest.World{T: t, Names: mem, IAM: users}}
+	return &env{h, volumes, t, key("alice"), key("bob"), iamtest.World{T: t, Names: mem, IAM: users}}
 }
 
 func (e *env) do(key iam.Key, method, target, body string, headers ...string) *httptest.ResponseRecorder {

@@ -103,7 +103,7 @@ func TestSharedSnapshotIsRead(t *testing.T) {
 	e := newEnv(t)
 	id := e.completed(`{"VolumeSize":1}`)
 	admin, nobody := e.world.User("bob", iamtest.Inline(iamtest.All)), e.world.User("bob", iamtest.Inline())
-	require.NoError(t, e.volumes.Share(t.Context(), "", mustParse(t, id), &machine.ShareSnapshot{Add: []string{e.world.Identity(admin).CanonicalID}}))
+	require.NoError(t, e.control.Share(t.Context(), "", mustParse(t, id), &machine.ShareSnapshot{Add: []string{e.world.Identity(admin).CanonicalID}}))
 	for _, op := range operations {
 		send := e.sender(t, op, id)
 		require.Equal(t, map[bool]int{true: 200, false: 403}[op.method == "GET"], send(admin).Code, op.name)

@@ -29,11 +29,12 @@ var ctx = context.Background()
 // env is the API over a store in memory, with two users.
 type env struct {
 	*Handler
-	t     testing.TB
-	mem   *memstore.Store
-	host  *controltest.Host
-	keys  map[string]iam.Key
-	world iamtest.World
+	control *control.Service
+	t       testing.TB
+	mem     *memstore.Store
+	host    *controltest.Host
+	keys    map[string]iam.Key
+	world   iamtest.World
 	// users turns the numbers of accounts into their names in capitals, numbers back.
 	users, numbers *strings.Replacer
 }
@@ -64,6 +65,7 @@ func newEnv(t testing.TB) *env {
 			return s.Quota, nil
 		},
 	})
+	e.control = volumes
 	life, end := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	running.Go(func() { volumes.Run(life) })

@@ -44,11 +44,11 @@ func TestTranscripts(t *testing.T) {
 						var id string
 						d.ScanArgs(t, "id", &id)
 						if s, err := catalog.ParseSnapshotID(id); err == nil {
-							require.NoError(t, e.volumes.DeleteSnapshot(ctx, control.Operator, s, 7))
+							require.NoError(t, e.control.DeleteSnapshot(ctx, control.Operator, s, 7))
 						} else {
 							v, err := catalog.ParseVolumeID(id)
 							require.NoError(t, err)
-							require.NoError(t, e.volumes.Delete(ctx, control.Operator, v, 7, false))
+							require.NoError(t, e.control.Delete(ctx, control.Operator, v, 7, false))
 						}
 						return ""
 					}

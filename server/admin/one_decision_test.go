@@ -145,7 +145,7 @@ func TestTheConsoleOffersWhatIsAllowed(t *testing.T) {
 	} {
 		page := c.by.console(t, c.page).ok(t).body
 		require.Equal(t, c.allowed, strings.Contains(page, `href="`+c.link+`"`), "%s on %s", c.link, c.page)
-		require.Equal(t, !c.allowed, c.by.console(t, c.link).denied(t), c.link)
+		require.Equal(t, !c.allowed, c.by.console(t, c.link).refused(t), c.link)
 	}
 }
 

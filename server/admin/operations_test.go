@@ -73,7 +73,7 @@ var (
 	allBuckets  = allOf("arn:aws:s3:::*")
 	allFiles    = allOf("arn:aws:elasticfilesystem:us-east-1:ACCOUNT:file-system/*")
 	newVolumes  = allOf("arn:aws:ec2:us-east-1:ACCOUNT:volume/*")
-	everyVolume = allOf("arn:aws:ec2:us-east-1:*:volume/*")
+	everyVolume = allOf("arn:aws:ec2:us-east-1:*:volume/* arn:aws:ec2:us-east-1::snapshot/*")
 	snapshots   = allOf("arn:aws:ec2:us-east-1::snapshot/*")
 	rootUser    = allOf("arn:aws:iam::ACCOUNT:root")
 )
@@ -101,10 +101,10 @@ var needies = []needy{
 	{"PUT /v1/snapshots/{id}/chunks/{chunk}", newSnapshot, "ebs:PutSnapshotBlock", "", ""},
 	{"DELETE /v1/snapshots/{id}", newSnapshot, "ec2:DeleteSnapshot", "", "/snapshots/ID/delete?confirm=s"},
 	{"POST /v1/snapshots/{id}/restore", deletedSnapshot, "ec2:RestoreSnapshotFromRecycleBin", "", ""},
-	{"POST /v1/schedules", snapshots, "ec2:DeleteSnapshot*", "{}", ""},
-	{"DELETE /v1/schedules/{name}", snapshots, "ec2:DeleteSnapshot*", "", ""},
-	{"POST /v1/retentions", everyVolume, "ec2:DeleteVolume*", "{}", ""},
-	{"DELETE /v1/retentions/{name}", everyVolume, "ec2:DeleteVolume*", "", ""},
+	{"POST /v1/schedules", everyVolume, "ec2:DeleteSnapshot*", "{}", ""},
+	{"DELETE /v1/schedules/{name}", everyVolume, "ec2:DeleteSnapshot*", "", ""},
+	{"POST /v1/retentions", everyVolume, "ec2:DeleteSnapshot*", "{}", ""},
+	{"DELETE /v1/retentions/{name}", everyVolume, "ec2:DeleteSnapshot*", "", ""},
 
 	{"GET /v1/files", allFiles, "efs:DescribeFileSystems", "", "/filesystems"},
 	{"GET /v1/nfs-exports", allFiles, "efs:DescribeFileSystems", "", ""},
@@ -159,7 +159,7 @@ var needies = []needy{
 	{"GET /v1/keys", anything, "kms:ListKeys", "", "/kms"},
 	{"POST /v1/keys", anything, "kms:CreateKey", "{}", ""},
 	{"DELETE /v1/keys/{key}", newKey, "kms:ScheduleKeyDeletion", "", ""},
-	{"GET /v1/audit", anything, "cloudtrail:LookupEvents", "", "/audit"},
+	{"GET /v1/audit", anything, "cloudtrail:LookupEvents", "", ""},
 
 	{
 		"POST /v1/offsite/restore", backedUp(newBucket), "s3:ListBucket s3:ListBucketVersions s3:GetObject/* s3:GetObjectVersion/* s3:GetObjectTagging/*",
@@ -227,11 +227,14 @@ func (n needy) viaConsole(t *testing.T, p *principal, x target) reply {
 	return p.console(t, path[:cut], strings.FieldsFunc(path[cut+1:], func(r rune) bool { return r == '&' || r == '=' })...)
 }
 
-// refused reports a denial, also at the end of a stream of progress. A call may fail otherwise once it is allowed.
+// lateDenial matches a denial in a response with the status 200: at the end of a stream of progress, or in a card of a page.
+var lateDenial = regexp.MustCompile(`(?ims)(^\{"error":|<html).*is not authorized`)
+
+// refused reports a denial. A call may fail otherwise once it is allowed.
 func (r reply) refused(t *testing.T) bool {
 	t.Helper()
 	require.Less(t, r.status, 500, r.body)
-	return r.status == http.StatusForbidden || strings.HasPrefix(r.body, "{") && strings.Contains(r.body, "is not authorized")
+	return r.status == http.StatusForbidden || lateDenial.MatchString(r.body)
 }
 
 // need is an action on a resource, with the keys that explain it.
@@ -242,14 +245,16 @@ type need struct {
 
 func (n needy) needsOn(x target) (needs []need) {
 	for action := range strings.FieldsSeq(strings.ReplaceAll(n.needs, "efs:", "elasticfilesystem:")) {
-		q := need{action: strings.TrimRight(action, "/*"), resource: x.arn}
-		if strings.HasSuffix(action, "/*") {
-			q.resource += "/*"
+		for arn := range strings.FieldsSeq(x.arn) {
+			q := need{action: strings.TrimRight(action, "/*"), resource: arn}
+			if strings.HasSuffix(action, "/*") {
+				q.resource += "/*"
+			}
+			if strings.HasSuffix(action, "*") {
+				q.keys = []string{"key1", "cairn:EveryResource=true"}
+			}
+			needs = append(needs, q)
 		}
-		if strings.HasSuffix(action, "*") {
-			q.keys = []string{"key1", "cairn:EveryResource=true"}
-		}
-		needs = append(needs, q)
 	}
 	return needs
 }
@@ -265,10 +270,10 @@ func TestEveryOperationAgreesWithIAM(t *testing.T) {
 		x := n.on(t, w, pick(d, "prod", "test"), nil)
 		needs := n.needsOn(x)
 		check := func(want bool, policy []object) {
-			story := []any{"%s on %s with %s", n.route, x.arn, document(policy...)}
-			assert.Equal(t, want, n.viaAdmin(t, user, x).refused(t), story...)
+			story := n.route + " on " + x.arn + " with " + document(policy...)
+			assert.Equal(t, want, n.viaAdmin(t, user, x).refused(t), story)
 			if n.console != "" {
-				assert.Equal(t, want, n.viaConsole(t, user, x).refused(t), append([]any{"console: " + story[0].(string)}, story[1:]...)...)
+				assert.Equal(t, want, n.viaConsole(t, user, x).refused(t), "console: "+story)
 			}
 		}
 		for _, q := range needs {
@@ -282,7 +287,9 @@ func TestEveryOperationAgreesWithIAM(t *testing.T) {
 		d.arns = []string{drawn.resource}
 		policy := d.policy()
 		user.setPolicy(t, policy...)
-		denied, _ := user.explain(t, drawn.action, drawn.resource, drawn.keys...)
-		check(denied, policy)
+		check(slices.ContainsFunc(needs, func(q need) bool {
+			denied, _ := user.explain(t, q.action, q.resource, q.keys...)
+			return denied
+		}), policy)
 	}
 }

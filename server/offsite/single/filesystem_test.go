@@ -20,8 +20,7 @@ func TestCopyOfAPointWithALegacyPolicyDeniesEveryone(t *testing.T) {
 	atPoint := &catalog.Settings{FormerPolicy: `{"Statement":{"Effect":"Allow","Principal":"bob","Action":"*"}}`}
 
 	r := &restorer{Cluster: &Cluster{Files: files}}
-	s, err := r.filesystemProtection(t.Context(), live, atPoint, "alice")
-	require.NoError(t, err)
+	s := r.filesystemProtection(live, atPoint, &catalog.Settings{Policy: migrated}, "alice")
 	require.Empty(t, s.FormerPolicy)
 	require.JSONEq(t, `{"Version":"2012-10-17","Statement":[{"Effect":"Deny","Principal":"*","Action":"elasticfilesystem:Client*","Resource":"*"}]}`, s.Policy.Text)
 }
