@@ -168,7 +168,7 @@ func TestMatrix(t *testing.T) {
 				if len(x.resources) == 0 {
 					require.NotRegexp(t, anID, doc)
 				} else {
-					require.Regexp(t, `does not exist|No volume is attached`, doc)
+					require.Regexp(t, `does not exist|no volume is attached`, doc)
 					require.Equal(t, code, dry)
 				}
 			}

@@ -2,9 +2,14 @@ package ec2
 
 import (
 	"context"
+	"net/http/httptest"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/cairn-storage/cairn/account/audit"
+	"github.com/cairn-storage/cairn/account/caller"
+	"github.com/cairn-storage/cairn/account/iam"
 )
 
 func TestDeleteTagsComparesGivenValues(t *testing.T) {
@@ -29,7 +34,10 @@ func TestDescribeTagsReportsAFailedListing(t *testing.T) {
 	e.furnish(false)
 	canceled, cancel := context.WithCancel(ctx)
 	cancel()
-	q := &request{Handler: e.Handler, ctx: canceled}
+	operator := caller.Token(httptest.NewRequestWithContext(canceled, "POST", "/", nil), &iam.Origin{}, &audit.Call{})
+	listing, err := e.volumes.Describe(operator, "ec2:DescribeTags")
+	require.NoError(t, err)
+	q := &request{Handler: e.Handler, ctx: canceled, listing: listing}
 	var errs []error
 	for _, err := range q.bearers("") {
 		errs = append(errs, err)
