@@ -72,7 +72,7 @@ func (v *visit) orphanedSnapshots(volumes []client.Volume) any {
 	return v.cards(card{title: "Snapshots of deleted volumes", load: func() (any, error) { return v.snapshotTimeline(all, nil), err }})
 }
 
-func (v *visit) readsSnapshots() bool { return v.operator || v.could("ec2:DescribeSnapshots") }
+func (v *visit) readsSnapshots() bool { return v.operator || v.may("ec2:DescribeSnapshots", "*") }
 
 func (v *visit) showSchedules() (any, error) {
 	all, err := v.Admin.ListSchedules(v.ctx)

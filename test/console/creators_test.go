@@ -14,7 +14,7 @@ import (
 func TestOnlyThoseWhoCanCreateAreOfferedIt(t *testing.T) {
 	c := start(t, oneNode...)
 	c.root.act(t, "/new/bucket", "name", "mine")
-	lists := statement("Allow", "*", "iam:ListUsers", "ec2:DescribeVolumes", "elasticfilesystem:DescribeFileSystems")
+	lists := statement("Allow", "*", "iam:ListUsers", "ec2:DescribeVolumes", "ec2:DescribeAvailabilityZones", "elasticfilesystem:DescribeFileSystems")
 
 	one := c.root.userWith(t, "one", lists,
 		statement("Allow", "arn:aws:s3:::mine", "s3:*"), statement("Allow", "arn:aws:s3:::mine/*", "s3:*"),

@@ -200,8 +200,8 @@ func TestSelectionsLoseNothing(t *testing.T) {
 func TestOwnersRoutesKeepTheOperatorsLimits(t *testing.T) {
 	c := start(t, oneNode...)
 	home := strings.TrimSuffix(c.root.newFilesystem(t, "home").path, "/files")
-	barred := place{user: c.root.userWith(t, "barred", statement("Allow", "*", "*"), statement("Deny", "*", "iam:CreateAccessKey"))}
-	barred.refuses(t, "iam:CreateAccessKey", home+"/snapshots/new", "name", "monday")
+	barred := place{user: c.root.userWith(t, "barred", statement("Allow", "*", "*"), statement("Deny", "*", "cairn:Administer"))}
+	barred.refuses(t, "cairn:Administer", home+"/snapshots/new", "name", "monday")
 	host := place{user: c.root.userWith(t, "host", statement("Allow", "*", "elasticfilesystem:Describe*", "elasticfilesystem:Client*"))}
 	host.refuses(t, "UpdateFileSystem", home+"/trash/empty")
 
