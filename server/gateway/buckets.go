@@ -6,6 +6,7 @@ import (
 
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/objectapi/s3api"
 	"github.com/cairn-storage/cairn/server/filebucket"
 	"github.com/cairn-storage/cairn/store"
@@ -71,6 +72,11 @@ func (f *Files) Buckets(ctx context.Context, fs *catalog.Filesystem) (all []Buck
 		all = append(all, Bucket{b.Name, at, d.By, b.Created})
 	}
 	return all, nil
+}
+
+// Bucket returns the bucket of a name, of any type.
+func (f *Files) Bucket(ctx context.Context, name string) (*bucket.Bucket, error) {
+	return bucket.NewRegistry(f.names).Read(ctx, name)
 }
 
 // Unexpose ends a bucket of the filesystem. Its files stay.

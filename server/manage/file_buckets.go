@@ -90,7 +90,10 @@ func (h *Files) Buckets(c *caller.Caller, name string) ([]client.FilesystemBucke
 // Unexpose ends such a bucket.
 func (h *Files) Unexpose(c *caller.Caller, name, bucket string) error {
 	c.Performs(actionDeleteBucket)
-	b, err := findBucket(c, h.Nodes, bucket, actionDeleteBucket)
+	b, err := h.Files.Bucket(c.Context(), bucket)
+	if err == nil {
+		err = authz.AuthorizeBucket(c, b, actionDeleteBucket)
+	}
 	if err != nil {
 		return err
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/control/controltest"
 	"github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/blockapi/nbd"
+	"github.com/cairn-storage/cairn/blockapi/volumeops"
 	"github.com/cairn-storage/cairn/node"
 	objects "github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/objectapi/s3api"
@@ -48,7 +49,7 @@ func runVolumeScripts(t *testing.T, folder string, env ...string) {
 	t.Cleanup(func() { require.NoError(t, s.Close()) })
 	host := controltest.NewHost(t, st)
 	volumes := control.New(control.Config{Store: st, Keys: controltest.Keys(st), Host: host, Logger: log})
-	require.NoError(t, s.Rebuild(admin.Services{Volumes: volumes, NBD: "127.0.0.1:10809"}))
+	require.NoError(t, s.Rebuild(admin.Services{Volumes: volumes, VolumeOps: volumeops.New(volumes, "us-east-1", func() []string { return nil }), NBD: "127.0.0.1:10809"}))
 	testscript.Run(t, testscript.Params{
 		Dir: filepath.Join("testdata", folder), RequireExplicitExec: true, RequireUniqueNames: true,
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){

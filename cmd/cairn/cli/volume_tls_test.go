@@ -53,7 +53,7 @@ func TestLinesWithTLS(t *testing.T) {
 	})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, s.Close()) })
-	require.NoError(t, s.Rebuild(admin.Services{Volumes: v.Service, NBD: v.Addr(), SecuredNBD: v.Secured}))
+	require.NoError(t, s.Rebuild(admin.Services{Volumes: v.Service, VolumeOps: v.Ops, NBD: v.Addr(), SecuredNBD: v.Secured}))
 	testscript.Run(t, testscript.Params{
 		Dir: filepath.Join("testdata", "tls"), RequireExplicitExec: true,
 		Setup: func(e *testscript.Env) error {
