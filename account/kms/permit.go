@@ -116,6 +116,12 @@ func (s *Service) permitted(ctx context.Context, id string, u Use) (*entry, erro
 	if err != nil {
 		return nil, err
 	}
+	if s.Live != nil {
+		_, err = s.Live.permitted(ctx, id, u)
+	}
+	if err != nil && !store.Is(err, store.KindNotFound) {
+		return nil, err
+	}
 	return e, e.permit(ctx, u)
 }
 

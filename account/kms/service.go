@@ -27,6 +27,9 @@ type Service struct {
 	// MayDestroy must be set likewise. It fails while a recovery could bring back data under a key that
 	// has been replaced by another. Keys that are due for deletion then keep their material.
 	MayDestroy func(context.Context) error
+	// Live may be set likewise, if the registry is that of a backup. A use must then also be allowed by
+	// the key as it is there, if it still exists.
+	Live *Service
 
 	names   store.Names
 	root    rootkey.Ring

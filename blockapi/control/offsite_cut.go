@@ -26,6 +26,12 @@ const (
 
 func isOfCut(x *Snapshot) bool { return x.Owner == Operator && valueOf(x.Tags, cutTag) != "" }
 
+// Internal reports whether the cluster took the snapshot for a backup or a copy of its own. It has
+// neither the owner nor the tags of its volume, so no policy could protect its data.
+func (x *Snapshot) Internal() bool {
+	return isOfCut(x) || x.Owner == Operator && valueOf(x.Tags, heldTag) != ""
+}
+
 // Cut makes the volumes consistent in a copy of the rows that lacks the journals.
 //
 // The rows of an open volume lag behind its writes, and may hold a part of a flush. So each such

@@ -76,6 +76,9 @@ func (s *Service) snapshot(c *caller.Caller, action, name string, keys ...iam.Ke
 	if err == nil {
 		x, err = s.volumes.Snapshot(c.Context(), c.Scope(), id)
 	}
+	if err == nil && c.Who != nil && x.Internal() {
+		err = &store.Error{Op: "find snapshot", Kind: store.KindNotFound, Reason: machine.ReasonSnapshot, Resource: id.String()}
+	}
 	if store.Is(err, store.KindNotFound) {
 		missing := permit.Missing(s.region, permit.SnapshotARN(s.region, name))
 		err = cmp.Or(authorize(c.Viewer(), action, missing.With(keys...)), err)

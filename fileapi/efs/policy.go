@@ -129,20 +129,25 @@ func (q *request) checkLockout(f *catalog.Filesystem, p *policy.Policy) error {
 }
 
 func (q *request) setPolicy(f *catalog.Filesystem, p *iam.ResourcePolicy) error {
-	return q.ops.ChangeAccess(q.caller, f, func(s *catalog.Settings) error {
+	return q.ops.ChangeAccess(q.caller, f, func(s *catalog.Settings) (bool, error) {
 		s.Policy, s.FormerPolicy = p, ""
-		if !s.NFS {
-			return nil
-		}
-		exported, err := export.ReadPolicy(f, s, q.cfg.Region)
-		if err != nil {
-			return err
-		}
-		if err := exported.CheckConsent(s); err != nil {
-			return invalidPolicy("The filesystem is exported over NFS, and %v.", errors.Unwrap(err))
-		}
-		return nil
+		return true, q.checkExport(f, s)
 	})
+}
+
+// checkExport refuses a policy that would admit NFS clients by accident.
+func (q *request) checkExport(f *catalog.Filesystem, s *catalog.Settings) error {
+	if !s.NFS {
+		return nil
+	}
+	exported, err := export.ReadPolicy(f, s, q.cfg.Region)
+	if err != nil {
+		return err
+	}
+	if err := exported.CheckConsent(s); err != nil {
+		return invalidPolicy("The filesystem is exported over NFS, and %v.", errors.Unwrap(err))
+	}
+	return nil
 }
 
 func deletePolicy(q *request) (any, error) {

@@ -13,12 +13,14 @@ import (
 // ChangeAccess changes the policy or the NFS export of a filesystem that [Service.Find] has returned.
 // NFS clients have no credentials, so whatever an export allows them it allows the caller too. It
 // may not allow what the caller's own policies rule out.
-func (s *Service) ChangeAccess(c *caller.Caller, f *catalog.Filesystem, change func(*catalog.Settings) error) error {
+// change reports whether those clients may gain a right.
+func (s *Service) ChangeAccess(c *caller.Caller, f *catalog.Filesystem, change func(*catalog.Settings) (bool, error)) error {
 	return s.files.Change(c.Context(), f, func(settings *catalog.Settings) error {
-		if err := change(settings); err != nil {
-			return err
+		opens, err := change(settings)
+		if err == nil && opens {
+			err = s.authorizeExport(c, f, settings)
 		}
-		if err := s.authorizeExport(c, f, settings); err != nil {
+		if err != nil {
 			return err
 		}
 		return c.Proceed()

@@ -20,6 +20,7 @@ import (
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
 	"github.com/cairn-storage/cairn/objectapi/sse"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -89,10 +90,11 @@ func (c *Copy) skipLost(query *machine.ListVersions, err error) bool {
 	return true
 }
 
-// isLost reports whether the source cannot supply a version.
+// isLost reports whether the source cannot supply a version. A denial has the code of a lost key too.
 func isLost(err error) bool {
 	reason := store.ReasonOf(err)
-	return store.Is(err, store.KindCorrupt) || errors.Is(err, sse.ErrErased) || errors.Is(err, sse.ErrLost) ||
+	refusal, _ := errors.AsType[*s3err.Error](err)
+	return store.Is(err, store.KindCorrupt) || refusal == sse.ErrErased || refusal == sse.ErrLost ||
 		reason == kms.ReasonKey || reason == kms.ReasonKeyState
 }
 

@@ -39,6 +39,12 @@ func New(names store.Names, clusterKey [32]byte, root ...rootkey.Key) *Keys {
 	return &Keys{buckets: bucket.NewRegistry(names), root: ring, kms: kms.New(names, clusterKey, root...)}
 }
 
+// OfBackup makes the keys those of a backup; see [kms.Service.Live].
+func (k *Keys) OfBackup(live *kms.Service) *Keys {
+	k.kms.Live = live
+	return k
+}
+
 // Object is the open key of one version of an object. The zero value is that of a plain one.
 type Object struct {
 	Info

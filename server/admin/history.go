@@ -11,12 +11,14 @@ import (
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/server/inspect"
+	"github.com/cairn-storage/cairn/server/manage"
 	"github.com/cairn-storage/cairn/server/sources"
 	"github.com/cairn-storage/cairn/store"
 )
 
 // activityHandler shows what the nodes do and have done.
 type activityHandler struct {
+	names     *manage.Names
 	users     *iam.Service
 	inspector *inspect.Inspector
 	metrics   *metric.DB // nil until it has started
@@ -36,7 +38,9 @@ func (h activityHandler) history(r *http.Request) (any, error) {
 
 func (h activityHandler) trace(r *http.Request) (any, error) {
 	q := r.URL.Query()
-	return h.inspector.Trace(r.Context(), client.TraceQuery{Match: q.Get("match"), ErrorsOnly: q.Get("errors") == "true"}), nil
+	trace := h.inspector.Trace(r.Context(), client.TraceQuery{Match: q.Get("match"), ErrorsOnly: q.Get("errors") == "true"})
+	trace.Requests = h.names.Trace(recordingOf(r).caller, trace.Requests)
+	return trace, nil
 }
 
 func (h activityHandler) load(r *http.Request) (any, error) {

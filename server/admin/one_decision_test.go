@@ -5,9 +5,11 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/cairn-storage/cairn/blockapi/nbd"
 	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/server"
 )
@@ -57,6 +59,68 @@ func TestARestoreRunsAsItsCaller(t *testing.T) {
 	})
 }
 
+func TestARestoreObeysTodaysKeyPolicy(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, withOffsite(t))
+	key := newKey(t, w, "test", nil)
+	w.root.send(t, "s3", "PUT /payroll", "").ok(t)
+	w.root.send(t, "s3", "PUT /payroll/a", "secret", "X-Amz-Server-Side-Encryption", "aws:kms", "X-Amz-Server-Side-Encryption-Aws-Kms-Key-Id", key.arn).ok(t)
+	u := w.root.newUser(t, allow("*"))
+	must(w.api.RunOffsite(t.Context(), nil))(t)
+	copied, _ := restoreAs(t, u, "payroll", "")
+	require.Equal(t, "secret", u.send(t, "s3", "GET /"+copied+"/a", "").ok(t).body)
+
+	denial := denyIf("kms:Decrypt", "StringLike", "kms:EncryptionContext:aws:s3:arn", "arn:aws:s3:::payroll/*")
+	policy := document(onResource(allow("kms:*"), "*"), onResource(denial, "*"))
+	w.root.kms(t, "PutKeyPolicy", object{"KeyId": key.id, "PolicyName": "default", "Policy": policy}).ok(t)
+	copied, r := restoreAs(t, u, "payroll", "")
+	require.True(t, r.refused(t), r.body)
+	require.Equal(t, http.StatusNotFound, w.root.send(t, "s3", "GET /"+copied+"/a", "").status)
+}
+
+func TestPointsShowAndOfferOnlyWhatIsAllowed(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, withOffsite(t))
+	must(w.api.CreateAccount(t.Context(), "acme"))(t)
+	tenant := w.rootOf(t, "acme")
+	for _, name := range []string{"acme-one", "acme-two"} {
+		tenant.send(t, "s3", "PUT /"+name, "").ok(t)
+	}
+	allowed, denied := newBucket(t, w, "", nil), newBucket(t, w, "", nil)
+	must(w.api.RunOffsite(t.Context(), nil))(t)
+	for _, name := range []string{"acme-one", "acme-two"} {
+		tenant.send(t, "s3", "PUT /"+name+"?tagging", "<Tagging><TagSet><Tag><Key>cairn-offsite</Key><Value>exclude</Value></Tag></TagSet></Tagging>").ok(t)
+	}
+	must(w.api.CreateVolume(t.Context(), client.CreateVolumeRequest{Name: "secret", SizeGiB: 1, Tags: map[string]string{"cairn-offsite": "exclude"}}))(t)
+	point := must(w.api.RunOffsite(t.Context(), nil))(t).ID
+	require.Regexp(t, "acme-one.*acme-two.*secret", w.root.admin(t, "GET /v1/offsite/points").ok(t).body)
+
+	u := w.root.newUser(t, allow("*"), deny("*", "ec2:*"), deny(denied.arn+"/*", "s3:GetObject"))
+	for _, route := range []string{"GET /v1/status", "GET /v1/offsite/points", "GET /v1/offsite/points/" + point} {
+		require.NotRegexp(t, "acme|secret", u.admin(t, route).ok(t).body, route)
+	}
+	page := u.console(t, "/operations/points/"+point).ok(t).body
+	require.Contains(t, page, "name="+allowed.name)
+	require.NotContains(t, page, "name="+denied.name)
+}
+
+// The snapshot that a point takes of an open volume has neither its owner nor its tags.
+func TestAPointsOwnSnapshotCannotBeNamed(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, withOffsite(t))
+	v := newVolume(t, w, "prod", nil)
+	disk := must(nbd.Connect(t.Context(), "tcp", w.NBD, v.name))(t)
+	defer disk.Close()
+	must(disk.WriteAt([]byte("secret"), 0))(t)
+	must(w.api.RunOffsite(t.Context(), nil))(t)
+	u := w.root.newUser(t, allow("*", "cairn:*"), deny(v.arn, "ec2:*"))
+	snapshot := strings.Replace(v.id, "vol-", "snap-", 1)
+	for _, request := range []object{{"name": snapshot}, {"name": v.name, "path": snapshot}} {
+		request["kind"], request["new_name"] = "volume", "copy"
+		require.Contains(t, u.admin(t, "POST /v1/offsite/restore", request).body, "has no snapshot")
+	}
+}
+
 func TestTwoWaysToDoOneThingAgree(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -96,6 +160,11 @@ func TestTwoWaysToDoOneThingAgree(t *testing.T) {
 		require.NoError(t, json.Unmarshal([]byte(w.root.efs(t, "GET", "file-systems/"+f.id+"/policy").ok(t).body), &open))
 		delete(open, "FileSystemId")
 		require.True(t, u.efs(t, "PUT", "file-systems/"+f.id+"/policy", open).denied(t))
+
+		narrow := []object{{"network": "192.0.2.1", "read_only": true}, {"network": "198.51.100.0/24"}}
+		w.root.admin(t, "PATCH /v1/files/"+f.name+"/nfs", object{"allow": narrow}).ok(t)
+		require.True(t, u.admin(t, "PATCH /v1/files/"+f.name+"/nfs", object{"revoke": []string{"192.0.2.1"}}).denied(t), "the wider rule would decide")
+		u.admin(t, "PATCH /v1/files/"+f.name+"/nfs", object{"revoke": []string{"198.51.100.0/24"}}).ok(t)
 	})
 
 	t.Run("an exposed directory obeys the denials of mounts", func(t *testing.T) {
@@ -108,6 +177,9 @@ func TestTwoWaysToDoOneThingAgree(t *testing.T) {
 			require.True(t, u.send(t, "s3", "PUT /"+b.name+"/a", "y").denied(t), action)
 			require.True(t, u.send(t, "s3", "DELETE /"+b.name+"/a", "").denied(t), action)
 		}
+		administrator := w.root.newUser(t, allow("*"), deny("*", "elasticfilesystem:ClientRootAccess"))
+		require.True(t, administrator.admin(t, "POST /v1/bucket-signers/"+b.name, object{}).denied(t))
+		require.True(t, administrator.admin(t, "POST /v1/files/"+b.name+"/buckets", object{"bucket": "other", "path": "/", "uid": 7, "gid": 0}).denied(t))
 		u := w.root.newUser(t, allow("s3:*"))
 		require.Equal(t, "x", u.send(t, "s3", "GET /"+b.name+"/a", "").ok(t).body)
 		f := must(w.api.GetFilesystem(t.Context(), b.name))(t)
@@ -120,6 +192,18 @@ func TestTwoWaysToDoOneThingAgree(t *testing.T) {
 		b := newBucket(t, w, "", nil)
 		u := w.root.newUser(t, allow("*"), denyIf("s3:ListBucket", "StringLike", "s3:prefix", "hr/*"))
 		require.True(t, u.admin(t, "POST /v1/buckets/"+b.name+"/lifecycle/preview", object{}).denied(t))
+		require.True(t, u.admin(t, "GET /v1/usage/buckets/"+b.name).denied(t))
+	})
+
+	t.Run("a trace obeys a bucket's policy", func(t *testing.T) {
+		u := w.root.newUser(t, allow("cairn:*"))
+		u.admin(t, "GET /v1/trace").ok(t)
+		open, closed := newBucket(t, w, "", nil), newBucket(t, w, "", nil)
+		w.root.send(t, "s3", "PUT /"+closed.name+"?policy", document(onResource(deny(closed.arn, "s3:ListBucket"), ""))).ok(t)
+		w.root.send(t, "s3", "PUT /"+closed.name+"/secret", "").ok(t)
+		w.root.send(t, "s3", "PUT /"+open.name+"/public", "").ok(t)
+		require.Eventually(t, func() bool { return strings.Contains(u.admin(t, "GET /v1/trace").body, "/public") }, 10*time.Second, 10*time.Millisecond)
+		require.NotContains(t, u.admin(t, "GET /v1/trace").ok(t).body, "secret")
 	})
 }
 

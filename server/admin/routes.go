@@ -27,7 +27,7 @@ func (s *Server) routes(running Services) router {
 	}
 
 	statusHandler{nodes, survey}.register(m)
-	activityHandler{cfg.IAM, cfg.Inspector, running.Metrics}.register(m)
+	activityHandler{m.names, cfg.IAM, cfg.Inspector, running.Metrics}.register(m)
 	jobHandler{nodes}.register(m)
 	scrubHandler{nodes, survey}.register(m)
 	topologyHandler{nodes, survey, journals}.register(m)
@@ -50,7 +50,8 @@ func (s *Server) routes(running Services) router {
 	targetRoutes(m, &manage.Targets{IAM: cfg.IAM, Registry: cfg.Targets, Probe: cfg.Probe})
 	migrationRoutes(withS3, &manage.Migration{IAM: cfg.IAM, S3: running.S3, Entities: running.Entities})
 	bucketRoutes(m, withS3, &manage.Buckets{
-		Nodes: nodes, IAM: cfg.IAM, Day: cfg.Day, Keys: cfg.Keys, BucketKeys: cfg.BucketKeys, RootKeys: cfg.RootKeys, S3: running.S3, Lifecycle: running.Lifecycle,
+		Nodes: nodes, IAM: cfg.IAM, Day: cfg.Day, Keys: cfg.Keys, BucketKeys: cfg.BucketKeys, RootKeys: cfg.RootKeys,
+		Files: m.names.Files, S3: running.S3, Lifecycle: running.Lifecycle,
 	})
 	volumeRoutes(m.onlyIf(running.Volumes != nil, errNoVolumes), &manage.Volumes{
 		Nodes: nodes, IAM: cfg.IAM, Ops: running.VolumeOps, NBD: running.NBD, Secured: running.SecuredNBD, TokenSubject: s.tokenKeys.subject,

@@ -61,7 +61,8 @@ func (v *visit) pointContents() (any, error) {
 	table := ui.NewTable("The point has no buckets, volumes or filesystems.", "Name", "Kind", "")
 	shown, body := rows(v, table, all, func(r resource) string { return r.name })
 	for _, r := range shown {
-		table.Add(r.name, capital(r.kind), buttons("the "+r.kind+" "+r.name, link("Restore", href(toPoint(p.ID).URL+"/restore", "kind", r.kind, "name", r.name))))
+		restore := link("Restore", href(toPoint(p.ID).URL+"/restore", "kind", r.kind, "name", r.name))
+		table.Add(r.name, capital(r.kind), when(!slices.Contains(p.Refused, r.kind+" "+r.name), buttons("the "+r.kind+" "+r.name, restore)))
 	}
 	return []any{
 		ui.Facts("Taken", p.Taken, "State", pointState(p.OffsitePoint), "Size", ui.Bytes(p.Bytes), "Left out", strings.Join(p.Excluded, ", ")),

@@ -19,6 +19,9 @@ type Directory struct {
 	machine.By             // who does everything
 }
 
+// IsRoot reports whether a mount would need root access to act as a bucket's user.
+func IsRoot(by machine.By) bool { return by.UID == 0 || by.GID == 0 }
+
 const directoryFormat = 1
 
 // Encode returns the stored form.
@@ -68,7 +71,7 @@ func (d *Directories) OpenDirectory(b []byte) (s3api.Objects, store.Owner, error
 	if err != nil {
 		return nil, store.Owner{}, err
 	}
-	rows := machine.NewClient(guarded{d.store, d.guard, at.UID == 0}, at.FS)
+	rows := machine.NewClient(guarded{d.store, d.guard, IsRoot(at.By)}, at.FS)
 	return &bucket{rows: rows, at: at}, rows.Owner(at.Dir), nil
 }
 

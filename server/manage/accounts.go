@@ -108,9 +108,10 @@ func (h *Accounts) usedInBuckets(ctx context.Context, owner string, used *iam.Qu
 		return err
 	}
 	buckets, err := n.Store().CountNames(ctx, store.NameBucket, owner)
-	if used.Buckets = int64(buckets); err != nil {
+	if err != nil {
 		return err
 	}
+	used.Buckets = int64(buckets)
 	meter := usage.Accounts{Buckets: bucket.NewRegistry(n.Store()), Objects: machine.NewClient(n.Store())}
 	total, err := meter.Total(ctx, owner)
 	used.Objects, used.Bytes = total.Objects, total.Bytes

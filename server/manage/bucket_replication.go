@@ -18,7 +18,16 @@ func (h *Buckets) Replication(c *caller.Caller, name string) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return replication.StatusOf(c.Context(), machine.NewClient(n.Store()), b, clustertime.Now())
+	status, err := replication.StatusOf(c.Context(), machine.NewClient(n.Store()), b, clustertime.Now())
+	if err != nil || listsKeys(c, b) {
+		return status, err
+	}
+	for i := range status.Destinations {
+		d := &status.Destinations[i]
+		d.RetryError = withoutKeys(d.RetryError)
+		d.LastFailure = withoutKeys(d.LastFailure)
+	}
+	return status, nil
 }
 
 // RetryReplication queues failed versions again. Its cursor is a key.

@@ -39,7 +39,13 @@ func (h *Buckets) measurable(c *caller.Caller, name string) (*node.Node, *bucket
 	if err != nil {
 		return nil, nil, err
 	}
-	b, err := h.open(c, name, authz.ListBucket)
+	b, err := findBucket(c, h.Nodes, name)
+	if err == nil {
+		err = authz.AuthorizeListing(c, b, authz.ListBucket)
+	}
+	if err == nil {
+		err = c.Proceed()
+	}
 	if err == nil && b.Has(bucket.FieldDirectory) {
 		err = &store.Error{Op: opMeasureBucket, Kind: store.KindInvalid, Resource: b.Name, Hint: "the bucket is a directory of a filesystem; use `cairn fs du`"}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/account/kms/rootkey"
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/fileapi/fileops"
 	"github.com/cairn-storage/cairn/objectapi/authz"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/objectapi/lifecycle"
@@ -25,6 +26,7 @@ type Buckets struct {
 	Keys       *kms.Service
 	BucketKeys *sse.Keys
 	RootKeys   []rootkey.Key
+	Files      *fileops.Service // nil until it has started
 
 	// These are nil while the node does not serve S3, and the operations that need them must not be called.
 	S3        *gateway.Server

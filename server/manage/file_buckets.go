@@ -11,6 +11,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/machine"
 	"github.com/cairn-storage/cairn/objectapi/authz"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/server/filebucket"
 	"github.com/cairn-storage/cairn/server/gateway"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -44,7 +45,7 @@ func (h *Files) Expose(c *caller.Caller, name string, q client.CreateFilesystemB
 }
 
 // bucketUser returns the user that a request names, or else the directory's owner. It needs root
-// access for user 0, and for a user who cannot reach the directory.
+// access for user or group 0, and for a user who cannot reach the directory.
 func (h *Files) bucketUser(c *caller.Caller, f *catalog.Filesystem, q *client.CreateFilesystemBucketRequest) (*machine.By, error) {
 	var by machine.By
 	switch {
@@ -60,7 +61,7 @@ func (h *Files) bucketUser(c *caller.Caller, f *catalog.Filesystem, q *client.Cr
 		by = machine.By{UID: directory.UID, GID: directory.GID}
 	}
 	refusal := h.Ops.Authorize(c, f, guard.ActionRoot)
-	if refusal == nil || by.UID == 0 {
+	if refusal == nil || filebucket.IsRoot(by) {
 		return &by, refusal
 	}
 	at := machine.Root

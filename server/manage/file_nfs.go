@@ -76,7 +76,10 @@ func (h *Files) ChangeNFSExport(c *caller.Caller, name string, q client.NFSExpor
 	if err != nil {
 		return nil, err
 	}
-	err = h.Ops.ChangeAccess(c, f, func(s *catalog.Settings) error { return update.Apply(f, s, h.Files.Region()) })
+	err = h.Ops.ChangeAccess(c, f, func(s *catalog.Settings) (bool, error) {
+		err := update.Apply(f, s, h.Files.Region())
+		return update.Opens(f, s, h.Files.Region()), err
+	})
 	if err != nil {
 		return nil, err
 	}

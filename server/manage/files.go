@@ -135,7 +135,8 @@ func (h *Files) describeFilesystem(ctx context.Context, f *catalog.Filesystem) (
 		return nil, err
 	}
 	x.Mounts, x.Throughput = l.Mounts, throughputOf(l)
-	if x.Backup, err = backupOf(ctx, h.Files, f); err != nil {
+	x.Backup, err = backupOf(ctx, h.Files, f)
+	if err != nil {
 		return nil, err
 	}
 	x.TrashDays, err = h.trashDays(ctx, f)

@@ -23,7 +23,17 @@ func (h *Buckets) LifecycleStatus(c *caller.Caller, name string) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return h.Lifecycle.Status(c.Context(), b.Name)
+	status, err := h.Lifecycle.Status(c.Context(), b.Name)
+	if err != nil || listsKeys(c, b) {
+		return status, err
+	}
+	for _, pass := range []*lifecycle.Pass{status.Running, status.Last} {
+		if pass != nil {
+			pass.Cursor = lifecycle.Cursor{}
+			pass.Failure = withoutKeys(pass.Failure)
+		}
+	}
+	return status, nil
 }
 
 // RunLifecycle asks for a pass now.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	dto "github.com/prometheus/client_model/go"
@@ -14,9 +15,11 @@ import (
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/blockapi/permit"
 	"github.com/cairn-storage/cairn/blockapi/volumeops"
+	"github.com/cairn-storage/cairn/client"
 	"github.com/cairn-storage/cairn/fileapi/fileops"
 	"github.com/cairn-storage/cairn/fileapi/guard"
 	"github.com/cairn-storage/cairn/objectapi/authz"
+	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -134,16 +137,42 @@ func (n *Names) Series(c *caller.Caller, families []*dto.MetricFamily) []*dto.Me
 	return slices.DeleteFunc(families, func(family *dto.MetricFamily) bool { return len(family.Metric) == 0 })
 }
 
+// listsKeys reports whether a response may name the keys of a bucket.
+func listsKeys(c *caller.Caller, b *bucket.Bucket) bool {
+	return authz.AuthorizeListing(c.Viewer(), b, authz.ListBucket) == nil
+}
+
+// withoutKeys hides a message that may name a key.
+func withoutKeys(message string) string {
+	if message == "" {
+		return ""
+	}
+	return "(hidden: it may name keys that you may not list)"
+}
+
+// Trace leaves out the requests to buckets that the caller may not list, as when their own policies deny it.
+func (n *Names) Trace(c *caller.Caller, requests []client.TracedRequest) []client.TracedRequest {
+	shows, end := n.filter(c, true)
+	defer end()
+	return slices.DeleteFunc(requests, func(r client.TracedRequest) bool {
+		name, _, _ := strings.Cut(r.Resource, "/")
+		return c.Who != nil && name != "" && !shows(store.KindObject, name)
+	})
+}
+
 var (
 	volumeIDs = regexp.MustCompile(`\bvol-[0-9a-f]{17}\b`)
 	// quoted matches a string of JSON, and a key or a path in a message.
 	quoted = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
-	// namespaces matches how messages about damaged data name a bucket or a filesystem.
-	namespaces = regexp.MustCompile(`(?m)(^|: |\bof |\bin )(bucket|filesystem) ([\w.-]*[\w-])`)
+	// mentions match how messages name a resource: those about damaged data, and lists.
+	mentions = []*regexp.Regexp{
+		regexp.MustCompile(`(?m)(^|: |\bof |\bin )(bucket|filesystem) ([\w.-]*[\w-])()`),
+		regexp.MustCompile(`(^| )(bucket|filesystem|volume) ([\w.-]*[\w-])(,| and|$)`),
+	}
 )
 
 // Report returns a report about the cluster, or an error, as the caller may see it. A message that
-// names a bucket or a filesystem which it may not list loses that name, and the keys and paths that it quotes.
+// names a resource which it may not list loses that name, and the keys and paths that it quotes.
 func (n *Names) Report(c *caller.Caller, report any) any {
 	text, err := json.Marshal(report)
 	if c.Who == nil || err != nil { // it cannot be sent either
@@ -154,13 +183,16 @@ func (n *Names) Report(c *caller.Caller, report any) any {
 	shown := quoted.ReplaceAllStringFunc(string(text), func(literal string) string {
 		var message string
 		_ = json.Unmarshal([]byte(literal), &message) // it came from json.Marshal
-		edited := namespaces.ReplaceAllStringFunc(message, func(mention string) string {
-			m := namespaces.FindStringSubmatch(mention)
-			if shows(labelKinds[m[2]], m[3]) {
-				return mention
-			}
-			return m[1] + m[2] + " (hidden)"
-		})
+		edited := message
+		for _, pattern := range mentions {
+			edited = pattern.ReplaceAllStringFunc(edited, func(mention string) string {
+				m := pattern.FindStringSubmatch(mention)
+				if volumeIDs.MatchString(m[3]) || shows(labelKinds[m[2]], m[3]) {
+					return mention
+				}
+				return m[1] + m[2] + " (hidden)" + m[4]
+			})
+		}
 		if edited == message {
 			return literal
 		}

@@ -30,9 +30,13 @@ func (h *Offsite) Contents(c *caller.Caller, id string) (*client.OffsiteContents
 		return nil, err
 	}
 	viewer := c.Viewer()
-	return single.Contents(c.Context(), point, h.Restores.Machines, func(kind store.Kind, owner string) bool {
+	list, err := single.Contents(c.Context(), point, h.Restores.Machines, func(kind store.Kind, owner string) bool {
 		return viewer.Reaches(owner) && listing(viewer, kind, owner) == nil
 	})
+	if err == nil && c.Who != nil {
+		list.Refused, err = h.Restores.Refused(c, point, list)
+	}
+	return list, err
 }
 
 // Restore is [single.Cluster.Restore].

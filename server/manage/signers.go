@@ -3,9 +3,13 @@ package manage
 import (
 	"github.com/cairn-storage/cairn/account/caller"
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/guard"
 	"github.com/cairn-storage/cairn/objectapi/authz"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/objectapi/signedurl"
+	"github.com/cairn-storage/cairn/server/filebucket"
+	"github.com/cairn-storage/cairn/store"
 )
 
 func signerOf(b *bucket.Bucket, e bucket.Entry[signedurl.Signer]) client.Signer {
@@ -31,6 +35,9 @@ func (h *Buckets) AddSigner(c *caller.Caller, name string, q client.CreateSigner
 	if err == nil {
 		err = authz.Authorize(c, authz.Question{Bucket: b, Action: authz.GetObject, Key: q.Prefix + "*", Every: true})
 	}
+	if err == nil && b.Has(bucket.FieldDirectory) {
+		err = h.authorizeFiles(c, b)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -42,6 +49,22 @@ func (h *Buckets) AddSigner(c *caller.Caller, name string, q client.CreateSigner
 		return nil, err
 	}
 	return new(signerOf(b, e)), nil
+}
+
+// authorizeFiles needs what a mount would, to read the files of an exposed directory.
+func (h *Buckets) authorizeFiles(c *caller.Caller, b *bucket.Bucket) error {
+	at, err := filebucket.Decode(b.Doc(bucket.FieldDirectory))
+	if err != nil {
+		return err
+	}
+	if h.Files == nil {
+		return store.Errorf(store.KindUnavailable, "find filesystem", "the node is not ready; see `cairn status`")
+	}
+	f, err := h.Files.Find(c, (&catalog.Filesystem{NS: at.FS}).ID(), nil, guard.ActionMount)
+	if err != nil || !filebucket.IsRoot(at.By) {
+		return err
+	}
+	return h.Files.Authorize(c, f, guard.ActionRoot)
 }
 
 // RemoveSigner removes one.

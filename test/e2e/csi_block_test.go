@@ -417,7 +417,7 @@ func TestCSIBlock(t *testing.T) {
 		requireExit(t, asController, 4, "not found", "volume", "delete", snapshot)
 		requireExit(t, asController, 4, "not found", "volume", "create", "copy", "--from", snapshot)
 		requireExit(t, asNode, 4, "not found", "volume", "reserve", volume, "register", "--host", "h", "--key", "1")
-		requireExit(t, asController, 6, "root account", "fs", "delete", tenant.filesystems[0])
+		requireExit(t, asController, 4, "not found", "fs", "delete", tenant.filesystems[0])
 		require.NotContains(t, asController.run(t, "volume", "list")+asController.run(t, "fs", "list"), "acme")
 	})
 

@@ -149,6 +149,16 @@ func (u *Update) Apply(f *catalog.Filesystem, s *catalog.Settings, region string
 	return err
 }
 
+// Opens reports whether a client may have gained a right by the update that has led to some settings.
+// One does if its rule is revoked and a wider one then decides.
+func (u *Update) Opens(f *catalog.Filesystem, s *catalog.Settings, region string) bool {
+	p, err := ReadPolicy(f, s, region)
+	if err != nil || u.Enabled != nil || len(u.Allow) > 0 || s.NFSByPolicy {
+		return true
+	}
+	return slices.ContainsFunc(p.Rules, func(r Rule) bool { return slices.ContainsFunc(u.Revoke, r.Network.Overlaps) })
+}
+
 func (u *Update) changeRules(p *Policy, s *catalog.Settings) error {
 	if u.Enabled != nil && !*u.Enabled {
 		p.Rules = nil

@@ -3,6 +3,7 @@ package single
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"slices"
@@ -16,6 +17,7 @@ import (
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/objectapi/bucketcopy"
 	"github.com/cairn-storage/cairn/objectapi/machine"
+	"github.com/cairn-storage/cairn/objectapi/s3err"
 	"github.com/cairn-storage/cairn/objectapi/sse"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -55,12 +57,16 @@ func (r *restorer) bucket(ctx context.Context) error {
 	}
 	r.meter.Begin("copying versions", 0)
 	x := bucketcopy.Copy{
-		From:   bucketcopy.Side{Store: r.source, Keys: sse.New(r.source, r.ClusterKey, r.RootKeys...), Bucket: from},
+		From:   bucketcopy.Side{Store: r.source, Keys: sse.New(r.source, r.ClusterKey, r.RootKeys...).OfBackup(r.Keys), Bucket: from},
 		To:     bucketcopy.Side{Store: r.Store, Keys: r.BucketKeys, Bucket: to},
 		Prefix: r.Path, Copied: r.copied, Damaged: r.damaged,
 		LostKeys: func(err error) (string, string, bool) { return archive.DamageOf(err).ObjectKeys() },
 	}
-	if err := x.Run(ctx); err != nil {
+	err = x.Run(ctx)
+	if errors.Is(err, s3err.New(s3err.AccessDenied)) {
+		return &store.Error{Op: "restore", Kind: store.KindDenied, Err: err, Hint: "bucket " + r.NewName + " is incomplete; delete it, or repeat the command with the key's permissions"}
+	}
+	if err != nil {
 		return fmt.Errorf("bucket %s is incomplete; repeat the command with --point %s to continue: %w", r.NewName, r.point.ID, err)
 	}
 	if r.result.Faults > 0 { // the tag stays, so that the command can be repeated

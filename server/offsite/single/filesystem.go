@@ -80,14 +80,14 @@ func (r *restorer) copyFiles(ctx context.Context, source *mount.FS, to *catalog.
 // read the original as the superuser.
 func (r *restorer) planFilesystem(ctx context.Context, from, latest *catalog.Filesystem) (*fileops.NewFilesystem, error) {
 	r.caller.Performs(fileops.ActionCreate)
+	owner, err := r.owner(ctx, from.Owner)
+	if err != nil {
+		return nil, err
+	}
 	for _, f := range []*catalog.Filesystem{from, latest} {
 		if err := r.FileOps.Authorize(r.caller, f, fileops.Prefix+"Restore", guard.ActionMount, guard.ActionRoot); err != nil {
 			return nil, err
 		}
-	}
-	owner, err := r.owner(ctx, from.Owner)
-	if err != nil {
-		return nil, err
 	}
 	old, err := from.Settings()
 	if err != nil {

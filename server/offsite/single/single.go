@@ -58,11 +58,9 @@ type Cluster struct {
 type restorer struct {
 	*Cluster
 	client.OffsiteRestoreRequest
-	caller     *caller.Caller
-	point      *archive.Point
-	source     *pointstore.Store
-	sourceKeys *kms.Service
-	meter      *record.Meter
+	opened
+	caller *caller.Caller
+	meter  *record.Meter
 
 	mu      sync.Mutex
 	result  client.OffsiteRestored
@@ -72,20 +70,16 @@ type restorer struct {
 // Restore copies a resource. Damaged parts are left out and named in the result. It also returns
 // the damaged objects of the target.
 func (c *Cluster) Restore(by *caller.Caller, point *archive.Point, x client.OffsiteRestoreRequest, meter *record.Meter) (*client.OffsiteRestored, []*archive.Damage, error) {
-	ctx := by.Context()
-	r := &restorer{Cluster: c, OffsiteRestoreRequest: x, caller: by, point: point, meter: meter, objects: map[string]*archive.Damage{}}
-	run := map[string]func(context.Context) error{"bucket": r.bucket, "volume": r.volume, "filesystem": r.filesystem}[x.Kind]
-	if run == nil || x.Name == "" || x.NewName == "" {
+	if !slices.Contains([]string{"bucket", "volume", "filesystem"}, x.Kind) || x.Name == "" || x.NewName == "" {
 		return nil, nil, store.Errorf(store.KindInvalid, "restore", "give a name, a new name, and bucket, volume or filesystem as the kind")
 	}
 	point.ConfirmDamage(true)
-	contents, err := point.Open(ctx)
+	from, err := c.open(by.Context(), point)
 	if err != nil {
 		return nil, nil, err
 	}
-	r.source = pointstore.New(contents, c.Machines)
-	r.sourceKeys = kms.New(r.source, c.ClusterKey, c.RootKeys...)
-	if err := run(ctx); err != nil {
+	r := &restorer{Cluster: c, OffsiteRestoreRequest: x, opened: from, caller: by, meter: meter, objects: map[string]*archive.Damage{}}
+	if err := r.run(); err != nil {
 		return nil, nil, err
 	}
 	r.result.Point = string(point.ID)
@@ -94,8 +88,55 @@ func (c *Cluster) Restore(by *caller.Caller, point *archive.Point, x client.Offs
 	return &r.result, slices.Collect(maps.Values(r.objects)), nil
 }
 
-// owner returns the account for the copy: the original's, or root if that was deleted.
+// Refused returns the resources of a list, as "KIND NAME", that a dry run refuses to restore whole as NAME-restored.
+func (c *Cluster) Refused(by *caller.Caller, point *archive.Point, list *client.OffsiteContents) (refused []string, _ error) {
+	from, err := c.open(by.Context(), point)
+	if err != nil {
+		return nil, err
+	}
+	for kind, names := range map[string][]string{"bucket": list.Buckets, "volume": list.Volumes, "filesystem": list.Filesystems} {
+		for _, name := range names {
+			r := &restorer{Cluster: c, opened: from, caller: by.Viewer(), objects: map[string]*archive.Damage{}}
+			r.OffsiteRestoreRequest = client.OffsiteRestoreRequest{Kind: kind, Name: name, NewName: name + "-restored"}
+			r.caller.DryRun()
+			if store.Is(r.run(), store.KindDenied) {
+				refused = append(refused, kind+" "+name)
+			}
+		}
+	}
+	slices.Sort(refused)
+	return refused, nil
+}
+
+// opened is a point that the services can read.
+type opened struct {
+	point      *archive.Point
+	source     *pointstore.Store
+	sourceKeys *kms.Service
+}
+
+func (c *Cluster) open(ctx context.Context, point *archive.Point) (opened, error) {
+	contents, err := point.Open(ctx)
+	if err != nil {
+		return opened{}, err
+	}
+	source := pointstore.New(contents, c.Machines)
+	keys := kms.New(source, c.ClusterKey, c.RootKeys...)
+	keys.Live = c.Keys
+	return opened{point, source, keys}, nil
+}
+
+func (r *restorer) run() error {
+	kinds := map[string]func(context.Context) error{"bucket": r.bucket, "volume": r.volume, "filesystem": r.filesystem}
+	return kinds[r.Kind](r.caller.Context())
+}
+
+// owner returns the account for the copy: the original's, or root if that was deleted. For a caller who
+// does not reach that account, the original does not exist.
 func (r *restorer) owner(ctx context.Context, original string) (iam.Account, error) {
+	if !r.caller.Reaches(original) {
+		return iam.Account{}, r.absent(r.Kind, r.Name)
+	}
 	account, err := r.IAM.Find(ctx, original)
 	if store.Is(err, store.KindNotFound) {
 		r.result.Notes = append(r.result.Notes, "the original's account is gone, so the copy belongs to root and has no tags")
@@ -130,6 +171,10 @@ func (r *restorer) notInPoint(what, name string, err error) error {
 	if !store.Is(err, store.KindNotFound) {
 		return err
 	}
+	return r.absent(what, name)
+}
+
+func (r *restorer) absent(what, name string) error {
 	return &store.Error{
 		Op: "restore", Kind: store.KindNotFound, Err: fmt.Errorf("point %s has no %s %q", r.point.ID, what, name),
 		Hint: "if it was deleted before, choose an earlier point of `cairn offsite list` with --point",

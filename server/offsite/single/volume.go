@@ -60,6 +60,9 @@ func (r *restorer) volume(ctx context.Context) error {
 
 // copyVolume makes the copy. chosen is the snapshot that the request names, or nil.
 func (r *restorer) copyVolume(ctx context.Context, from *control.Service, v *control.Volume, snapshot machine.SnapshotID, chosen *control.Snapshot) error {
+	if chosen != nil && chosen.Internal() {
+		return r.absent("snapshot", chosen.ID.String())
+	}
 	owner, err := r.owner(ctx, v.User)
 	if err != nil {
 		return err
