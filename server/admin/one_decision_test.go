@@ -1,6 +1,8 @@
 package admin_test
 
 import (
+	"crypto/md5"
+	"encoding/base64"
 	"encoding/json"
 	"net/http"
 	"strings"
@@ -89,7 +91,9 @@ func TestPointsShowAndOfferOnlyWhatIsAllowed(t *testing.T) {
 	allowed, denied := newBucket(t, w, "", nil), newBucket(t, w, "", nil)
 	must(w.api.RunOffsite(t.Context(), nil))(t)
 	for _, name := range []string{"acme-one", "acme-two"} {
-		tenant.send(t, "s3", "PUT /"+name+"?tagging", "<Tagging><TagSet><Tag><Key>cairn-offsite</Key><Value>exclude</Value></Tag></TagSet></Tagging>").ok(t)
+		const tags = "<Tagging><TagSet><Tag><Key>cairn-offsite</Key><Value>exclude</Value></Tag></TagSet></Tagging>"
+		sum := md5.Sum([]byte(tags))
+		tenant.send(t, "s3", "PUT /"+name+"?tagging", tags, "Content-MD5", base64.StdEncoding.EncodeToString(sum[:])).ok(t)
 	}
 	must(w.api.CreateVolume(t.Context(), client.CreateVolumeRequest{Name: "secret", SizeGiB: 1, Tags: map[string]string{"cairn-offsite": "exclude"}}))(t)
 	point := must(w.api.RunOffsite(t.Context(), nil))(t).ID
@@ -111,7 +115,7 @@ func TestAPointsOwnSnapshotCannotBeNamed(t *testing.T) {
 	v := newVolume(t, w, "prod", nil)
 	disk := must(nbd.Connect(t.Context(), "tcp", w.NBD, v.name))(t)
 	defer disk.Close()
-	must(disk.WriteAt([]byte("secret"), 0))(t)
+	require.NoError(t, disk.Write(make([]byte, 4096), 0, true))
 	must(w.api.RunOffsite(t.Context(), nil))(t)
 	u := w.root.newUser(t, allow("*", "cairn:*"), deny(v.arn, "ec2:*"))
 	snapshot := strings.Replace(v.id, "vol-", "snap-", 1)
