@@ -52,7 +52,7 @@ type OffsiteContents struct {
 	Buckets     []string `json:"buckets"`
 	Volumes     []string `json:"volumes"` // the IDs of those without a name
 	Filesystems []string `json:"filesystems"`
-	// Refused names those that the caller may not restore whole, as "bucket NAME", "volume NAME" or "filesystem NAME".
+	// Refused names those that the caller may not restore whole, as bucket/NAME, volume/NAME or filesystem/NAME.
 	Refused []string `json:"refused,omitempty"`
 }
 

@@ -62,7 +62,7 @@ func (v *visit) pointContents() (any, error) {
 	shown, body := rows(v, table, all, func(r resource) string { return r.name })
 	for _, r := range shown {
 		restore := link("Restore", href(toPoint(p.ID).URL+"/restore", "kind", r.kind, "name", r.name))
-		table.Add(r.name, capital(r.kind), when(!slices.Contains(p.Refused, r.kind+" "+r.name), buttons("the "+r.kind+" "+r.name, restore)))
+		table.Add(r.name, capital(r.kind), when(!slices.Contains(p.Refused, r.kind+"/"+r.name), buttons("the "+r.kind+" "+r.name, restore)))
 	}
 	return []any{
 		ui.Facts("Taken", p.Taken, "State", pointState(p.OffsitePoint), "Size", ui.Bytes(p.Bytes), "Left out", strings.Join(p.Excluded, ", ")),

@@ -88,7 +88,7 @@ func (c *Cluster) Restore(by *caller.Caller, point *archive.Point, x client.Offs
 	return &r.result, slices.Collect(maps.Values(r.objects)), nil
 }
 
-// Refused returns the resources of a list, as "KIND NAME", that a dry run refuses to restore whole as NAME-restored.
+// Refused returns the resources of a list, as KIND/NAME, that a dry run refuses to restore whole as NAME-restored.
 func (c *Cluster) Refused(by *caller.Caller, point *archive.Point, list *client.OffsiteContents) (refused []string, _ error) {
 	from, err := c.open(by.Context(), point)
 	if err != nil {
@@ -100,7 +100,7 @@ func (c *Cluster) Refused(by *caller.Caller, point *archive.Point, list *client.
 			r.OffsiteRestoreRequest = client.OffsiteRestoreRequest{Kind: kind, Name: name, NewName: name + "-restored"}
 			r.caller.DryRun()
 			if store.Is(r.run(), store.KindDenied) {
-				refused = append(refused, kind+" "+name)
+				refused = append(refused, kind+"/"+name)
 			}
 		}
 	}
