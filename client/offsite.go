@@ -116,6 +116,7 @@ type OffsiteRestoreRequest struct {
 	// Path selects a prefix of a bucket, a path of a filesystem, or a snapshot of a volume.
 	Path    string `json:"path,omitempty"`
 	NewName string `json:"new_name"`
+	Zone    string `json:"zone,omitempty"` // of a new volume; empty: none
 }
 
 // OffsiteRestored is the result of a restore.

@@ -79,6 +79,7 @@ type Restore struct {
 	Snapshot machine.SnapshotID // of Volume; 0: its head
 	Name     string
 	Owner    string
+	Zone     string // may be empty
 	// Copied is told of each chunk, and Damaged of those that stay zero because they are
 	// [store.KindCorrupt]. Both are called concurrently.
 	Copied  func(bytes int64)
@@ -136,7 +137,7 @@ func (r *Restore) create(ctx context.Context, staged catalog.SnapshotID) error {
 	if _, err := r.To.families.CompleteSnapshot(ctx, staged.Family, staged.Number); err != nil {
 		return err
 	}
-	_, err := r.To.Create(ctx, r.Owner, &CreateVolume{Name: r.Name, Snapshot: staged, Attributes: machine.Attributes{Spec: r.Volume.Spec, Tags: r.Volume.Tags}})
+	_, err := r.To.Create(ctx, r.Owner, &CreateVolume{Name: r.Name, Snapshot: staged, Attributes: machine.Attributes{Spec: r.Volume.Spec, Zone: r.Zone, Tags: r.Volume.Tags}})
 	return err
 }
 

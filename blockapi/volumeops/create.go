@@ -72,7 +72,7 @@ func (s *Service) newVolume(c *caller.Caller, action string, plan *control.Plan,
 		inZone := *plan
 		inZone.Zone = zone
 		if err := creation(c, action, permit.NewVolume(s.region, &inZone).With(keys), plan.Tags); err != nil {
-			return fmt.Errorf("a volume without a zone must be allowed in zone %s too; choose one with `cairn volume create --zone`: %w", zone, err)
+			return fmt.Errorf("a volume without a zone must be allowed in zone %s too; choose one with --zone: %w", zone, err)
 		}
 	}
 	return nil

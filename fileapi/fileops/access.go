@@ -31,6 +31,9 @@ func (s *Service) authorizeExport(c *caller.Caller, f *catalog.Filesystem, setti
 	if !settings.NFS || settings.Policy == nil {
 		return nil
 	}
+	if !c.Reader().Reaches(f.Owner) {
+		return caller.OtherAccount("an export would open its files")
+	}
 	p, err := settings.Policy.Compile(policy.OfFilesystem)
 	if err != nil {
 		return err

@@ -27,7 +27,7 @@ func (s *Service) Replicate(c *caller.Caller, name, to string) (*catalog.Filesys
 		return nil, err
 	}
 	to = cmp.Or(to, f.Name+"-replica")
-	if err := cmp.Or(Usable(f), s.authorizeReplica(c, f, to)); err != nil {
+	if err := cmp.Or(Usable(f), s.ForbidsFiles(c, f), s.authorizeReplica(c, f, to)); err != nil {
 		return nil, err
 	}
 	if err := c.Proceed(); err != nil {

@@ -91,6 +91,21 @@ func (s *Service) authorize(c *caller.Caller, f *catalog.Filesystem, accessPoint
 	return nil
 }
 
+// ForbidsFiles refuses a caller who is explicitly denied to mount a filesystem, or to do so as root. It
+// guards what shows or copies files regardless of their modes under an action of its own.
+func (s *Service) ForbidsFiles(c *caller.Caller, f *catalog.Filesystem) error {
+	for _, action := range []string{guard.ActionMount, guard.ActionRoot} {
+		q, err := s.Request(c, f, action, "", nil)
+		if err != nil {
+			return err
+		}
+		if err := c.Forbids(q); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // Shows reports whether a response may have what some actions on a filesystem read.
 func (s *Service) Shows(c *caller.Caller, f *catalog.Filesystem, actions ...string) bool {
 	return s.Authorize(c.Viewer(), f, actions...) == nil

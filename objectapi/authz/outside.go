@@ -12,7 +12,7 @@ import (
 
 // Authorize decides a question of an operation that is not S3's, such as measuring or restoring a
 // bucket. It is about no existing object, so no ACL has a say. Only its bucket, action, key, version,
-// resource and Every are set.
+// resource, Given and Every are set.
 func Authorize(c *caller.Caller, q Question) error {
 	if q.Bucket.Name != "" && c.Reaches(q.Bucket.Owner) {
 		c.Touch(q.Bucket.ARN(), q.Bucket.Owner)
@@ -47,6 +47,19 @@ func AuthorizeBucket(c *caller.Caller, b *bucket.Bucket, actions ...string) erro
 func AuthorizeListing(c *caller.Caller, b *bucket.Bucket, actions ...string) error {
 	for _, action := range actions {
 		if err := Authorize(c, Question{Bucket: b, Action: action, Every: true}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// AuthorizePrefix is [AuthorizeListing] for the keys under one prefix.
+func AuthorizePrefix(c *caller.Caller, b *bucket.Bucket, prefix string, actions ...string) error {
+	if prefix == "" {
+		return AuthorizeListing(c, b, actions...)
+	}
+	for _, action := range actions {
+		if err := Authorize(c, Question{Bucket: b, Action: action, Given: iam.Keys{"s3:prefix": {prefix}}}); err != nil {
 			return err
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/iam/analyzer"
 	"github.com/cairn-storage/cairn/account/iam/sigv4"
 	"github.com/cairn-storage/cairn/internal/uri"
@@ -101,7 +102,12 @@ func (a analysis) Explain(ctx context.Context, asked *analyzer.Question) (*analy
 	x := analyzer.NewExplanation(e, notes...)
 	x.Owner = q.b.Owner
 	x.DependsOn = asked.Unknown(question.Given)
-	if err := q.checkCaller(); x.Allowed && err != nil {
+	err = q.checkCaller()
+	write := !strings.HasPrefix(how.Action, "s3:Get") && !strings.HasPrefix(how.Action, "s3:List")
+	if err == nil && q.home != nil && (q.key != "" || how.Action == authz.ListBucket) {
+		err = q.g.dirs.Forbids(iam.WithCaller(ctx, asked.Who, asked.Origin), q.b.Doc(bucket.FieldDirectory), write)
+	}
+	if x.Allowed && err != nil {
 		x.Allowed, x.Reason = false, toS3(err).Message
 	}
 	return x, nil

@@ -39,6 +39,8 @@ type Directories interface {
 	// OpenDirectory returns the objects of a bucket that [CreateDirectory] made, and whom
 	// their data is stored for.
 	OpenDirectory(directory []byte) (Objects, store.Owner, error)
+	// Forbids returns the denial that a read or a write of those objects gets from their filesystem.
+	Forbids(ctx context.Context, directory []byte, write bool) error
 }
 
 // contents is a bucket and where its objects are.

@@ -71,7 +71,7 @@ func narrows(name string) bool {
 		return false
 	}
 	_, listed := honoredHeaders[name]
-	return listed || name == expectedOwnerHeader || strings.HasPrefix(name, "If-") ||
+	return listed || name == expectedOwnerHeader || strings.HasPrefix(name, "If-") || strings.HasPrefix(name, "X-Amz-Object-Lock-Event-Hold") ||
 		strings.HasPrefix(name, "X-Amz-") && strings.Contains(name, "-If-")
 }
 

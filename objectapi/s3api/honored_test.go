@@ -33,6 +33,21 @@ func routeRequest(r route) (request string, headers []string) {
 	return request + "?" + r.sub, nil
 }
 
+func TestAnUnknownOperationIsNotTakenForAPlainOne(t *testing.T) {
+	e := newEnv(t)
+	alice, _, _ := e.cast()
+	alice.can("PUT /bkt/k", "data")
+	for _, request := range []string{
+		"GET /bkt/k?annotation", "PUT /bkt/k?annotation&annotationName=a", "PUT /bkt/k?of-next-year", "DELETE /bkt/k?of-next-year=", "DELETE /bkt?of-next-year",
+	} {
+		resp, _ := alice.do(request, "")
+		require.Equal(t, http.StatusNotImplemented, resp.StatusCode, request)
+	}
+	resp, _ := alice.do("PUT /bkt/k", "", "X-Amz-Object-Lock-Event-Hold", "ON")
+	require.Equal(t, http.StatusNotImplemented, resp.StatusCode)
+	alice.can("GET /bkt/k?12345", "", "If-Match", dataETag)
+}
+
 // No operation succeeds under a condition that is false, whether it has the condition or not.
 func TestNoOperationSkipsAFalseCondition(t *testing.T) {
 	e := newEnv(t)

@@ -2,7 +2,10 @@ package s3api
 
 import (
 	"net/http"
+	"slices"
+	"strings"
 
+	"github.com/cairn-storage/cairn/internal/uri"
 	"github.com/cairn-storage/cairn/objectapi/s3err"
 )
 
@@ -158,7 +161,7 @@ const (
 
 // subresources are the parameters that select an operation, also those of
 // operations that are not offered: a request for one must not be taken for the
-// operation without it. Others are ignored.
+// operation without it.
 var subresources = map[string]bool{
 	"abac": true, "accelerate": true, "acl": true, "analytics": true, "attributes": true, "cors": true,
 	"delete": true, "encryption": true, "intelligent-tiering": true, "inventory": true, "legal-hold": true,
@@ -168,6 +171,7 @@ var subresources = map[string]bool{
 	"publicAccessBlock": true, "renameObject": true, "replication": true, "requestPayment": true, "restore": true,
 	"retention": true, "select": true, "session": true, "tagging": true, "torrent": true, "uploadId": true,
 	"uploads": true, "versioning": true, "versions": true, "website": true, "cairn-migration": true,
+	"annotation": true, "default-storage-class": true, "metadataAnnotationTable": true, "part": true,
 }
 
 // unoffered stands for an operation that the table does not have.
@@ -216,6 +220,9 @@ func (q *request) subresource() string {
 			break
 		}
 	}
+	if i := slices.IndexFunc(q.query, mayBeSubresource); sub == "" && i >= 0 && q.r.Method != get && q.r.Method != head {
+		sub = q.query[i].Name
+	}
 	if q.r.Method == put && q.key != "" && q.r.Header["X-Amz-Copy-Source"] != nil {
 		switch sub {
 		case "":
@@ -225,4 +232,11 @@ func (q *request) subresource() string {
 		}
 	}
 	return sub
+}
+
+// mayBeSubresource reports whether a parameter could select an operation that AWS has added since. Without
+// it, a PUT would replace the object. A GET may have any parameter, as pages add them to get past caches.
+func mayBeSubresource(p uri.Param) bool {
+	_, known := honoredParams[p.Name]
+	return p.Value == "" && p.Name != "" && !known && !strings.HasPrefix(strings.ToLower(p.Name), "x-")
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/cairn-storage/cairn/account/audit"
@@ -54,6 +55,29 @@ type request struct {
 func (r request) query(name string) string { return r.URL.Query().Get(name) }
 func (r request) flag(name string) bool    { return r.query(name) == "true" }
 
+// The parameters that changes have in their queries.
+var (
+	queryFlags  = []string{"force", "if_empty", "if_unused", "partial"}
+	queryValues = []string{"account", "after", "blocks", "days", "keep_days"}
+)
+
+// checkQuery refuses a parameter of a change that would be skipped. It may have been meant as a guard.
+func checkQuery(r *http.Request) error {
+	for name, values := range r.URL.Query() {
+		flag := slices.Contains(queryFlags, name)
+		switch {
+		case r.Method == http.MethodGet || r.Method == http.MethodHead:
+		case !flag && !slices.Contains(queryValues, name):
+			return store.Errorf(store.KindInvalid, "read request", "unknown parameter %.40q", name)
+		case len(values) > 1:
+			return store.Errorf(store.KindInvalid, "read request", "give the parameter %s only once", name)
+		case flag && values[0] != "true" && values[0] != "false":
+			return store.Errorf(store.KindInvalid, "read request", "%s must be true or false", name)
+		}
+	}
+	return nil
+}
+
 // operation decodes a request, and returns the result of what authorizes itself.
 type operation func(request) (any, error)
 
@@ -85,6 +109,9 @@ func done(err error) (any, error) { return OK{true}, err }
 // serve registers an operation.
 func (m router) serve(pattern string, g gate, op operation) {
 	m.register(pattern, g, op, answer(func(r *http.Request) (any, error) {
+		if err := checkQuery(r); err != nil {
+			return nil, err
+		}
 		c := recordingOf(r).caller
 		result, err := op(request{r, c})
 		if err == nil && !c.Proceeded() {

@@ -59,7 +59,11 @@ func (h holdings) call(t *testing.T, p *principal, pattern string) reply {
 	if body == nil {
 		body = object{}
 	}
-	return p.admin(t, route+"?days=7&method=GET&target=/of-"+h.account+"&account="+h.account, body)
+	query := "?days=7&account=" + h.account
+	if pattern == "POST /v1/s3" {
+		query += "&method=GET&target=/of-" + h.account
+	}
+	return p.admin(t, route+query, body)
 }
 
 func routesLike(t *testing.T, expression string) (routes []string) {

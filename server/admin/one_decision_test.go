@@ -32,7 +32,7 @@ func TestARestoreRunsAsItsCaller(t *testing.T) {
 	w.root.send(t, "s3", "PUT /payroll/hr/salaries", "secret").ok(t)
 	w.root.send(t, "s3", "PUT /payroll/open/menu", "soup").ok(t)
 	point := must(w.api.RunOffsite(t.Context(), nil))(t).ID
-	u := w.root.newUser(t, allow("*"), deny("arn:aws:s3:::payroll/hr/*", "s3:GetObject*"))
+	u := w.root.newUser(t, allow("*"), deny("arn:aws:s3:::payroll/hr/*", "s3:GetObject*"), denyIf("s3:ListBucket*", "StringLike", "s3:prefix", "hr/*"))
 
 	copied, r := restoreAs(t, u, "payroll", "")
 	require.True(t, r.refused(t), r.body)
@@ -179,6 +179,8 @@ func TestTwoWaysToDoOneThingAgree(t *testing.T) {
 			require.Equal(t, !reads, u.send(t, "s3", "GET /"+b.name+"/a", "").denied(t), action)
 			require.Equal(t, !reads, u.send(t, "s3", "GET /"+b.name, "").denied(t), action)
 			require.True(t, u.send(t, "s3", "PUT /"+b.name+"/a", "y").denied(t), action)
+			explained, _ := u.explain(t, "s3:GetObject", b.arn+"/a")
+			require.Equal(t, !reads, explained, action)
 			require.True(t, u.send(t, "s3", "DELETE /"+b.name+"/a", "").denied(t), action)
 		}
 		administrator := w.root.newUser(t, allow("*"), deny("*", "elasticfilesystem:ClientRootAccess"))
@@ -190,6 +192,35 @@ func TestTwoWaysToDoOneThingAgree(t *testing.T) {
 		closed := object{"Policy": document(onResource(deny("*", "elasticfilesystem:ClientMount"), ""))}
 		w.root.efs(t, "PUT", "file-systems/"+f.ID+"/policy", closed).ok(t)
 		require.True(t, u.send(t, "s3", "GET /"+b.name+"/a", "").denied(t))
+	})
+
+	t.Run("a denial of mounts holds for replicas and paths", func(t *testing.T) {
+		f := newFilesystem(t, w, "test", nil)
+		u := w.root.newUser(t, allow("*"), deny(f.arn, "elasticfilesystem:Client*"))
+		require.True(t, u.admin(t, "POST /v1/files/"+f.id+"/replication", object{}).denied(t))
+		require.True(t, u.admin(t, "GET /v1/files/"+f.id+"/space?path=/guess").denied(t))
+		require.True(t, u.admin(t, "PATCH /v1/files/"+f.id+"/limits", object{"path": "/guess", "max_inodes": 1}).denied(t))
+		u.admin(t, "GET /v1/files/"+f.id+"/space?path=/").ok(t)
+	})
+
+	t.Run("a rule stays one in another spelling", func(t *testing.T) {
+		f := newFilesystem(t, w, "test", nil)
+		rule := client.NFSRule{Network: "192.0.2.0/24", ReadOnly: true}
+		must(w.api.UpdateNFSExport(t.Context(), f.id, client.NFSExportUpdate{Enabled: new(true), Allow: []client.NFSRule{rule}}))(t)
+		var stored struct{ Policy string }
+		require.NoError(t, json.Unmarshal([]byte(w.root.efs(t, "GET", "file-systems/"+f.id+"/policy").ok(t).body), &stored))
+		respelt := strings.NewReplacer("[\"elasticfilesystem:ClientMount\"]", `"elasticfilesystem:ClientMount"`, `"*"`, `{"AWS": "*"}`).Replace(stored.Policy)
+		require.NotEqual(t, stored.Policy, respelt)
+		w.root.efs(t, "PUT", "file-systems/"+f.id+"/policy", object{"Policy": respelt}).ok(t)
+		require.Equal(t, []client.NFSRule{rule}, must(w.api.GetNFSExport(t.Context(), f.id))(t).Rules)
+	})
+
+	t.Run("an export reads its filesystem", func(t *testing.T) {
+		must(w.api.CreateAccount(t.Context(), "acme"))(t)
+		w.furnish(t, "acme")
+		export := object{"enabled": true, "allow": []object{{"network": "192.0.2.1"}}}
+		require.True(t, w.userWith(t, "AdministratorAccess").admin(t, "PATCH /v1/files/of-acme/nfs", export).denied(t))
+		w.userWith(t, "CairnAdministratorAccess").admin(t, "PATCH /v1/files/of-acme/nfs", export).ok(t)
 	})
 
 	t.Run("a lifecycle dry run names no key of a denied prefix", func(t *testing.T) {
@@ -235,6 +266,17 @@ func TestTheConsoleOffersWhatIsAllowed(t *testing.T) {
 		require.Equal(t, c.allowed, strings.Contains(page, `href="`+c.link+`"`), "%s on %s", c.link, c.page)
 		require.Equal(t, !c.allowed, c.by.console(t, c.link).refused(t), c.link)
 	}
+}
+
+func TestAMisspeltGuardChangesNothing(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	f, v := newFilesystem(t, w, "test", nil), newVolume(t, w, "test", nil)
+	for _, route := range []string{"files/" + f.id + "?if_empty=1", "files/" + f.id + "?if-empty=true", "volumes/" + v.id + "?keep-days=7"} {
+		require.Equal(t, http.StatusBadRequest, w.root.admin(t, "DELETE /v1/"+route).status, route)
+	}
+	must(w.api.GetFilesystem(t.Context(), f.id))(t)
+	must(w.api.GetVolume(t.Context(), v.id))(t)
 }
 
 func TestATargetKeepsItsSecretAgainstAWrongOne(t *testing.T) {

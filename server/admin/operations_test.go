@@ -215,7 +215,7 @@ func (p *principal) fill(text string, x target) string {
 }
 
 func (n needy) viaAdmin(t *testing.T, p *principal, x target) reply {
-	return p.send(t, "cairn", p.fill(n.route, x)+"?days=7&path=/", p.fill(n.body, x))
+	return p.send(t, "cairn", p.fill(n.route, x)+"?days=7", p.fill(n.body, x))
 }
 
 func (n needy) viaConsole(t *testing.T, p *principal, x target) reply {

@@ -34,6 +34,19 @@ func (g guarded) Ask(ctx context.Context, ns store.NS, key, query []byte) ([]byt
 	return g.Rows.Ask(ctx, ns, key, query)
 }
 
+// Forbids implements [s3api.Directories].
+func (d *Directories) Forbids(ctx context.Context, directory []byte, write bool) error {
+	at, err := Decode(directory)
+	if err != nil {
+		return err
+	}
+	actions := []string{guard.ActionMount}
+	if write {
+		actions = append(actions, guard.ActionWrite)
+	}
+	return guarded{guard: d.guard, root: IsRoot(at.By)}.forbids(ctx, at.FS, actions...)
+}
+
 func (g guarded) forbids(ctx context.Context, ns store.NS, actions ...string) error {
 	if g.root {
 		actions = append(actions, guard.ActionRoot)

@@ -1,10 +1,13 @@
 package manage
 
 import (
+	"strings"
+
 	"path"
 
 	"github.com/cairn-storage/cairn/account/caller"
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/fileops"
 	"github.com/cairn-storage/cairn/fileapi/guard"
 	"github.com/cairn-storage/cairn/fileapi/machine"
@@ -29,7 +32,7 @@ func changeLimits(q client.FileLimitsUpdate) func(*machine.Usage) {
 
 // Space returns the usage and the limits of a directory.
 func (h *Files) Space(c *caller.Caller, name, path string) (*client.PathUsage, error) {
-	f, err := h.describe(c, name)
+	f, err := h.openPath(c, name, path, fileops.ActionDescribe)
 	if err != nil {
 		return nil, err
 	}
@@ -69,7 +72,7 @@ func (h *Files) Users(c *caller.Caller, name string) ([]client.UserUsage, error)
 
 // Limit changes the limits of a directory or a user.
 func (h *Files) Limit(c *caller.Caller, name string, q client.FileLimitsUpdate) error {
-	f, err := h.Ops.Open(c, name, fileops.ActionUpdate)
+	f, err := h.openPath(c, name, q.Path, fileops.ActionUpdate)
 	switch {
 	case err != nil:
 		return err
@@ -79,4 +82,16 @@ func (h *Files) Limit(c *caller.Caller, name string, q client.FileLimitsUpdate) 
 		return store.Errorf(store.KindInvalid, "set limit", "a user's limit applies to the whole filesystem; omit the path")
 	}
 	return h.Files.LimitUser(c.Context(), f, *q.UID, changeLimits(q))
+}
+
+// openPath is the whole authorization of an action on a path. Its result tells whether the path exists.
+func (h *Files) openPath(c *caller.Caller, name, path, action string) (*catalog.Filesystem, error) {
+	f, err := h.Ops.Find(c, name, nil, action)
+	if err == nil && strings.Trim(path, "/") != "" {
+		err = h.Ops.ForbidsFiles(c, f)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return f, c.Proceed()
 }

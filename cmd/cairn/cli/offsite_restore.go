@@ -50,9 +50,13 @@ Repeating an interrupted command with the same point continues it.`,
 func restoreOne(g *global, kind, separator string, c *cobra.Command) *cobra.Command {
 	var f pointFlags
 	f.addPoint(c)
+	var zone string
+	if kind == "volume" {
+		c.Flags().StringVar(&zone, "zone", "", "zone that policies and EC2 see (default none)")
+	}
 	c.Args = cobra.ExactArgs(2)
 	c.RunE = g.connected(func(c *cobra.Command, api *cluster, args []string) error {
-		x := client.OffsiteRestoreRequest{OffsiteSelection: f.OffsiteSelection, Kind: kind, NewName: bucketArg(args[1])}
+		x := client.OffsiteRestoreRequest{OffsiteSelection: f.OffsiteSelection, Kind: kind, Zone: zone, NewName: bucketArg(args[1])}
 		x.Name, x.Path, _ = strings.Cut(strings.TrimPrefix(args[0], "s3://"), separator)
 		meter := &record.Meter{}
 		stop := followOffsite(g.err, meter)

@@ -37,7 +37,7 @@ func (f *volumeFlags) performance(c *cobra.Command, existing bool) {
 	if existing {
 		typ, iops, throughput = "unchanged", "unchanged", "unchanged"
 	} else {
-		c.Flags().StringVar(&f.Zone, "zone", "", "zone that policies and EC2 see; the data spans all zones (default none, or a source volume's)")
+		f.zone(c)
 	}
 	c.Flags().StringVar(&f.Type, "type", "", "volume type: gp3, gp2, io2, io1, st1, sc1, standard or unlimited (default "+typ+")")
 	c.Flags().Uint32Var(&f.IOPS, "iops", 0, "provisioned IOPS, for gp3, io1 and io2 (default "+iops+")")
@@ -120,6 +120,10 @@ func (g *global) createVolume(c *cobra.Command, f *volumeFlags) error {
 	return g.resultf(v, "created %s (%s), %d GiB; use it with `cairn volume attach %s`", v.Name, v.ID, v.SizeGiB, v.Name)
 }
 
+func (f *volumeFlags) zone(c *cobra.Command) {
+	c.Flags().StringVar(&f.Zone, "zone", "", "zone that policies and EC2 see; the data spans all zones (default none, or a source volume's)")
+}
+
 func newVolumeCloneCommand(g *global) *cobra.Command {
 	var f volumeFlags
 	c := &cobra.Command{
@@ -132,6 +136,7 @@ short for "cairn volume create NAME --from SOURCE".`,
 			return g.createVolume(c, &f)
 		},
 	}
+	f.zone(c)
 	return c
 }
 

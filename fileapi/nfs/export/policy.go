@@ -45,7 +45,7 @@ func ReadPolicy(f *catalog.Filesystem, s *catalog.Settings, region string) (*Pol
 		statements = []json.RawMessage{p.fields["Statement"]}
 	}
 	for i, o := range compiled.Outlines() {
-		if r, ok := ruleOf(statements[i], f, region); ok {
+		if r, ok := ruleOf(o, f, region); ok {
 			p.Rules = append(p.Rules, r)
 			continue
 		}

@@ -1,7 +1,6 @@
 package export
 
 import (
-	"encoding/json"
 	"fmt"
 	"net/netip"
 	"reflect"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"github.com/cairn-storage/cairn/account/iam/policy"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/guard"
 	"github.com/cairn-storage/cairn/internal/forwarded"
@@ -77,15 +77,27 @@ func (r Rule) statement(f *catalog.Filesystem, region string) statement {
 	return s
 }
 
-// ruleOf returns the rule that a statement is. One that was edited into another form is none.
-func ruleOf(text json.RawMessage, f *catalog.Filesystem, region string) (r Rule, ok bool) {
-	var s statement
-	if json.Unmarshal(text, &s) != nil {
+// ruleOf returns the rule that a statement is, however its lists are spelt. One that was edited to mean something else is none.
+func ruleOf(o policy.Outline, f *catalog.Filesystem, region string) (r Rule, ok bool) {
+	if o.Effect != policy.Allow || !o.Everyone || len(o.Principals) > 0 || o.NotPrincipal || o.NotAction || o.NotResource || len(o.Resources) != 1 {
 		return r, false
+	}
+	s := statement{Sid: o.Sid, Effect: "Allow", Principal: "*", Resource: o.Resources[0], Condition: map[string]map[string]string{}}
+	for _, c := range o.Conditions {
+		if len(c.Values) != 1 {
+			return r, false
+		}
+		if s.Condition[c.Operator] == nil {
+			s.Condition[c.Operator] = map[string]string{}
+		}
+		s.Condition[c.Operator][c.Key] = c.Values[0]
 	}
 	r.Network, _ = netip.ParsePrefix(s.Condition["IpAddress"][keySource])
 	_, r.AccessPoint, _ = strings.Cut(s.Condition["StringEquals"][keyAccessPoint], "/")
-	r.ReadOnly = !slices.Contains(s.Action, guard.ActionWrite)
-	r.Root = slices.Contains(s.Action, guard.ActionRoot)
-	return r, reflect.DeepEqual(s, r.statement(f, region))
+	r.ReadOnly = !slices.Contains(o.Actions, guard.ActionWrite)
+	r.Root = slices.Contains(o.Actions, guard.ActionRoot)
+	want := r.statement(f, region)
+	s.Action = slices.Sorted(slices.Values(o.Actions))
+	slices.Sort(want.Action)
+	return r, reflect.DeepEqual(s, want)
 }

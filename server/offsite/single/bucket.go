@@ -87,7 +87,7 @@ func (r *restorer) authorizeBucket(owner string, originals ...*bucket.Bucket) er
 	c.Performs(create)
 	for _, b := range originals {
 		err := cmp.Or(
-			authz.AuthorizeListing(c, b, authz.ListBucket, "s3:ListBucketVersions"),
+			authz.AuthorizePrefix(c, b, r.Path, authz.ListBucket, "s3:ListBucketVersions"),
 			authz.AuthorizeVersions(c, b, authz.GetObject, r.Path), authz.AuthorizeVersions(c, b, "s3:GetObjectTagging", r.Path),
 		)
 		if err != nil {

@@ -90,7 +90,14 @@ func (r *restorer) copyVolume(ctx context.Context, from *control.Service, v *con
 		v.Tags = v.Tags[:machine.MaxTags]
 		r.result.Notes = append(r.result.Notes, "the copy has the volume's tags, but no room for all of the snapshot's")
 	}
-	plan := &control.Plan{Attributes: machine.Attributes{User: owner.CanonicalID, Spec: v.Spec, Tags: v.Tags}, Encrypted: v.Encryption.On()}
+	zone := ""
+	if r.Zone != "" {
+		zone, err = r.VolumeOps.Zone(r.Zone)
+	}
+	if err != nil {
+		return err
+	}
+	plan := &control.Plan{Attributes: machine.Attributes{User: owner.CanonicalID, Zone: zone, Spec: v.Spec, Tags: v.Tags}, Encrypted: v.Encryption.On()}
 	if err := r.VolumeOps.AuthorizeRestore(r.caller, originals, plan); err != nil {
 		return err
 	}
@@ -99,7 +106,7 @@ func (r *restorer) copyVolume(ctx context.Context, from *control.Service, v *con
 		return err
 	}
 	r.meter.Begin("copying chunks", 0)
-	x := control.Restore{From: from, To: r.Volumes, Volume: v, Snapshot: snapshot, Name: r.NewName, Owner: owner.CanonicalID, Copied: r.copied, Damaged: r.damaged}
+	x := control.Restore{From: from, To: r.Volumes, Volume: v, Snapshot: snapshot, Name: r.NewName, Owner: owner.CanonicalID, Zone: zone, Copied: r.copied, Damaged: r.damaged}
 	if err := x.Run(ctx); err != nil {
 		return err
 	}
