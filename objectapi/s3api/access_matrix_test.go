@@ -120,7 +120,7 @@ func TestEveryRouteRefusesEveryForgery(t *testing.T) {
 		"unsigned trailer":  {forging("STREAMING-UNSIGNED-PAYLOAD-TRAILER"), 403},
 		"presigned":         {func(r *http.Request) { e.presign(r, forged()) }, 403},
 		"unknown key":       {signed(iam.Key{ID: "AKIANOBODY", Secret: "s"}, emptyHash), 403},
-		"another's request": {func(r *http.Request) { signed(fresh(), emptyHash)(r); r.URL.RawQuery += "&more" }, 403},
+		"another's request": {func(r *http.Request) { signed(fresh(), emptyHash)(r); r.URL.RawQuery += "&more=1" }, 403},
 		"unknown scheme":    {scheme("Bearer " + alice.key.ID), 400},
 		"version 2":         {func(r *http.Request) { headerV2(r, forged(), r.URL.Path) }, 0},
 		"version 2 query":   {func(r *http.Request) { r.URL.RawQuery += "&" + queryV2(forged(), r.Method, time.Minute, r.URL.Path) }, 0},

@@ -25,7 +25,7 @@ func TestClosedRoutes(t *testing.T) {
 			if strings.Contains(pattern, "/plan") || strings.HasSuffix(pattern, "/explain") || strings.HasSuffix(pattern, "/preview") {
 				continue // they only read
 			}
-			if regexp.MustCompile(` /v1/(volume|snapshots|files|keys|buckets|bucket-keys/\{|bucket-signers/.*/)`).MatchString(pattern) {
+			if regexp.MustCompile(` /v1/(offsite/restore|volume|snapshots|files|keys|buckets|bucket-keys/\{|bucket-signers/.*/)`).MatchString(pattern) {
 				continue // see below
 			}
 			own.call(t, u, pattern).lacks(t, "iam:CreateAccessKey")

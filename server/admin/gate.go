@@ -17,6 +17,7 @@ type gate struct {
 	narrow []string
 
 	root    bool // it amounts to root, so it is only for those who may create every access key
+	orNamed bool // a policy that names the opener is enough in place of root
 	cluster bool // it changes the cluster, so it is closed to those who are denied access keys
 	names   bool // its response has names in free form, so it is only for those who may read them all
 	report  bool // its response is about the cluster, and loses the names that the caller may not read
@@ -43,6 +44,8 @@ var (
 	status    = gate{opener: iam.ActionRead, report: true}
 	operating = gate{opener: iam.ActionAdminister, cluster: true, report: true}
 	asRoot    = gate{opener: iam.ActionAdminister, root: true}
+	// restoring brings back what was deleted, so a wildcard alone does not open it.
+	restoring = gate{opener: iam.ActionAdminister, root: true, orNamed: true}
 )
 
 func (g gate) or(narrow ...string) gate {
@@ -84,7 +87,7 @@ func (g gate) admit(c *caller.Caller) error {
 	if err != nil && fromConsole(c.Request) && g.admitsInConsole(c) {
 		return nil
 	}
-	if err == nil && g.root {
+	if err == nil && g.root && !(g.orNamed && c.Access.Named) {
 		err = c.RequireRoot()
 	}
 	if err == nil && g.cluster {

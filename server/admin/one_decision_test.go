@@ -45,6 +45,15 @@ func TestARestoreRunsAsItsCaller(t *testing.T) {
 	require.Contains(t, records, `"arn:aws:s3:::payroll"`)
 	require.Contains(t, records, `"arn:aws:s3:::`+copied+`"`)
 
+	t.Run("an operator who may make no root key restores too", func(t *testing.T) {
+		bound := w.root.newUser(t, allow("cairn:*"), deny("*", "iam:*"))
+		require.Contains(t, bound.admin(t, "GET /v1/offsite/points").ok(t).body, point)
+		copied, _ := restoreAs(t, bound, "payroll", "open/")
+		require.Equal(t, "soup", u.send(t, "s3", "GET /"+copied+"/open/menu", "").ok(t).body)
+		_, r := restoreAs(t, w.userWith(t, "PowerUserAccess"), "payroll", "open/")
+		require.True(t, r.refused(t), r.body)
+	})
+
 	t.Run("a denial in today's bucket policy holds for an older point", func(t *testing.T) {
 		w.root.send(t, "s3", "PUT /payroll?policy", document(onResource(deny("arn:aws:s3:::payroll/*", "s3:GetObject"), ""))).ok(t)
 		_, r := restoreAs(t, u, "payroll", "open/")

@@ -131,7 +131,7 @@ func (h upgradeHandler) register(m router) {
 }
 
 func (h offsiteHandler) register(m router) {
-	m.handle("GET /v1/offsite/points", asRoot.reporting(), answer(h.points))
+	m.handle("GET /v1/offsite/points", restoring.reporting(), answer(h.points))
 	m.handle("POST /v1/offsite/forget", asRoot, answer(h.forget))
 	m.handle("POST /v1/offsite/forget-excluded", asRoot, answer(h.forgetExcluded))
 	m.handle("POST /v1/offsite/kit", asRoot.naming(), answer(h.kit))

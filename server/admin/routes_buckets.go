@@ -107,10 +107,10 @@ func rangeRoutes(m router, h *manage.Ranges) {
 }
 
 func restoreRoutes(m router, h *manage.Offsite) {
-	m.serve("GET /v1/offsite/points/{point}", asRoot.reporting(), func(r request) (any, error) {
+	m.serve("GET /v1/offsite/points/{point}", restoring.reporting(), func(r request) (any, error) {
 		return h.Contents(r.by, r.PathValue("point"))
 	})
-	m.handle("POST /v1/offsite/restore", asRoot, answerWithProgress(func(r *http.Request, q client.OffsiteRestoreRequest, meter *record.Meter) (any, error) {
+	m.handle("POST /v1/offsite/restore", restoring, answerWithProgress(func(r *http.Request, q client.OffsiteRestoreRequest, meter *record.Meter) (any, error) {
 		return h.Restore(recordingOf(r).caller, q, meter)
 	}))
 }

@@ -54,9 +54,7 @@ func createVolume(v *visit) (*action, error) {
 		toggle("encrypted", "Encrypt", "", false),
 		line("key", "KMS key", "An alias or ID. Leave it empty for the default key."),
 	}
-	if v.tests("ec2:CreateVolume", "ec2:availabilityzone") {
-		fields = append(fields, line("zone", "Zone", "Your policies limit the zones. The data spans all of them anyway."))
-	}
+	fields = append(fields, v.zoneField("ec2:CreateVolume")...)
 	if v.administrator {
 		fields = append(fields, line("tag", "Tag", "As key=value. Snapshot schedules select volumes by their tags."))
 	}
@@ -111,9 +109,20 @@ func snapshotVolume(v *visit) (*action, error) {
 
 // copyOf is the action that creates a volume from a volume or snapshot.
 func (v *visit) copyOf(title, intro, source string) *action {
-	return &action{title: title, intro: ui.P(intro), back: toVolumes, fields: []ui.Field{needed("name", "Name of the new volume", "")}, plan: func(in *input) step {
-		return v.volumeCreation(client.CreateVolumeRequest{Name: in.required("name"), From: source})
+	fields := []ui.Field{needed("name", "Name of the new volume", "")}
+	if strings.HasPrefix(source, "snap-") {
+		fields = append(fields, v.zoneField("ec2:CreateVolume")...)
+	} else if v.administrator { // EC2 copies a volume within its zone
+		fields = append(fields, v.zoneField("ec2:CopyVolumes")...)
+	}
+	return &action{title: title, intro: ui.P(intro), back: toVolumes, fields: fields, plan: func(in *input) step {
+		return v.volumeCreation(client.CreateVolumeRequest{Name: in.required("name"), From: source, Zone: in.text("zone")})
 	}}
+}
+
+// zoneField is for the users whose policies make an action depend on the zone.
+func (v *visit) zoneField(action string) []ui.Field {
+	return when(v.tests(action, "ec2:availabilityzone"), []ui.Field{line("zone", "Zone", "Your policies limit the zones. The data spans all of them anyway.")})
 }
 
 func cloneVolume(v *visit) (*action, error) {
