@@ -93,9 +93,9 @@ func (r *restorer) copyVolume(ctx context.Context, from *control.Service, v *con
 	zone := ""
 	if r.Zone != "" {
 		zone, err = r.VolumeOps.Zone(r.Zone)
-	}
-	if err != nil {
-		return err
+		if err != nil {
+			return err
+		}
 	}
 	plan := &control.Plan{Attributes: machine.Attributes{User: owner.CanonicalID, Zone: zone, Spec: v.Spec, Tags: v.Tags}, Encrypted: v.Encryption.On()}
 	if err := r.VolumeOps.AuthorizeRestore(r.caller, originals, plan); err != nil {
