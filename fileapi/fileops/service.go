@@ -99,9 +99,6 @@ func (s *Service) ForbidsFiles(c *caller.Caller, f *catalog.Filesystem) error {
 		if err != nil {
 			return err
 		}
-		if action == guard.ActionRoot { // a filesystem that squashes root for all is still replicated
-			q.Policy = nil
-		}
 		if err := c.Forbids(q); err != nil {
 			return err
 		}

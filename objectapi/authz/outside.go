@@ -1,6 +1,7 @@
 package authz
 
 import (
+	"cmp"
 	"net/http"
 
 	"github.com/cairn-storage/cairn/account/caller"
@@ -30,7 +31,8 @@ func Authorize(c *caller.Caller, q Question) error {
 	if p != nil && !(q.is(managesRules) && Owns(q.Caller, q.Bucket)) {
 		q.asked.Policy = p.compiled
 	}
-	return c.Authorize(q.asked)
+	err = c.Authorize(q.asked)
+	return cmp.Or(q.err, err) // a key that could not be read voids the decision
 }
 
 // AuthorizeBucket is [Authorize] for actions on the bucket itself.

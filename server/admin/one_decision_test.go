@@ -4,6 +4,7 @@ import (
 	"crypto/md5"
 	"encoding/base64"
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -44,6 +45,11 @@ func TestARestoreRunsAsItsCaller(t *testing.T) {
 	records := toJSON(must(w.api.SearchAudit(t.Context(), client.AuditQuery{Name: "POST /v1/offsite/restore", User: u.name}))(t).Records)
 	require.Contains(t, records, `"arn:aws:s3:::payroll"`)
 	require.Contains(t, records, `"arn:aws:s3:::`+copied+`"`)
+
+	t.Run("it needs what a copy of the tags would", func(t *testing.T) {
+		_, r := restoreAs(t, w.root.newUser(t, allow("*"), deny("*", "s3:PutObjectTagging")), "payroll", "")
+		require.True(t, r.refused(t), r.body)
+	})
 
 	t.Run("an operator who may make no root key restores too", func(t *testing.T) {
 		bound := w.root.newUser(t, allow("cairn:*"), deny("*", "iam:*"))
@@ -100,9 +106,7 @@ func TestPointsShowAndOfferOnlyWhatIsAllowed(t *testing.T) {
 	allowed, denied := newBucket(t, w, "", nil), newBucket(t, w, "", nil)
 	must(w.api.RunOffsite(t.Context(), nil))(t)
 	for _, name := range []string{"acme-one", "acme-two"} {
-		const tags = "<Tagging><TagSet><Tag><Key>cairn-offsite</Key><Value>exclude</Value></Tag></TagSet></Tagging>"
-		sum := md5.Sum([]byte(tags))
-		tenant.send(t, "s3", "PUT /"+name+"?tagging", tags, "Content-MD5", base64.StdEncoding.EncodeToString(sum[:])).ok(t)
+		tenant.configure(t, name+"?tagging", "<Tagging><TagSet><Tag><Key>cairn-offsite</Key><Value>exclude</Value></Tag></TagSet></Tagging>")
 	}
 	must(w.api.CreateVolume(t.Context(), client.CreateVolumeRequest{Name: "secret", SizeGiB: 1, Tags: map[string]string{"cairn-offsite": "exclude"}}))(t)
 	point := must(w.api.RunOffsite(t.Context(), nil))(t).ID
@@ -192,6 +196,7 @@ func TestTwoWaysToDoOneThingAgree(t *testing.T) {
 			require.Equal(t, !reads, explained, action)
 			require.True(t, u.send(t, "s3", "DELETE /"+b.name+"/a", "").denied(t), action)
 		}
+		require.Equal(t, http.StatusPreconditionFailed, w.root.send(t, "s3", "DELETE /"+b.name+"/a", "", "X-Amz-If-Match-Size", "7").status)
 		administrator := w.root.newUser(t, allow("*"), deny("*", "elasticfilesystem:ClientRootAccess"))
 		require.True(t, administrator.admin(t, "POST /v1/bucket-signers/"+b.name, object{}).denied(t))
 		require.True(t, administrator.admin(t, "POST /v1/files/"+b.name+"/buckets", object{"bucket": "other", "path": "/", "uid": 7, "gid": 0}).denied(t))
@@ -210,6 +215,8 @@ func TestTwoWaysToDoOneThingAgree(t *testing.T) {
 		require.True(t, u.admin(t, "GET /v1/files/"+f.id+"/space?path=/guess").denied(t))
 		require.True(t, u.admin(t, "PATCH /v1/files/"+f.id+"/limits", object{"path": "/guess", "max_inodes": 1}).denied(t))
 		u.admin(t, "GET /v1/files/"+f.id+"/space?path=/").ok(t)
+		squashed := newFilesystem(t, w, "test", object{"Effect": "Deny", "Action": "elasticfilesystem:ClientRootAccess"})
+		require.True(t, u.admin(t, "POST /v1/files/"+squashed.id+"/replication", object{}).denied(t))
 	})
 
 	t.Run("a rule stays one in another spelling", func(t *testing.T) {
@@ -275,6 +282,33 @@ func TestTheConsoleOffersWhatIsAllowed(t *testing.T) {
 		require.Equal(t, c.allowed, strings.Contains(page, `href="`+c.link+`"`), "%s on %s", c.link, c.page)
 		require.Equal(t, !c.allowed, c.by.console(t, c.link).refused(t), c.link)
 	}
+}
+
+// Documents of more than 1 KiB are not in the bucket's entry.
+func TestLargeBucketDocumentsAreObeyed(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	b := newBucket(t, w, "", nil)
+	var statements []object
+	tags := "<Tag><Key>tier</Key><Value>secret</Value></Tag>"
+	for i := range 30 {
+		statements = append(statements, onResource(deny(fmt.Sprint(b.arn, "/", i), "s3:PutObject"), ""))
+		tags += fmt.Sprintf("<Tag><Key>k%d</Key><Value>%060d</Value></Tag>", i, i)
+	}
+	w.root.configure(t, b.name+"?policy", document(statements...))
+	w.root.configure(t, b.name+"?tagging", "<Tagging><TagSet>"+tags+"</TagSet></Tagging>")
+	w.root.configure(t, b.name+"?abac", "<AbacStatus><Status>Enabled</Status></AbacStatus>")
+
+	w.userWith(t, "CairnAdministratorAccess").admin(t, "GET /v1/usage/buckets/"+b.name).ok(t)
+	u := w.root.newUser(t, allow("*"), denyIf("s3:*", "StringEquals", "aws:ResourceTag/tier", "secret"))
+	require.True(t, u.send(t, "s3", "DELETE /"+b.name, "").denied(t))
+	require.True(t, u.admin(t, "DELETE /v1/buckets/"+b.name).denied(t))
+}
+
+// configure stores a document of a bucket.
+func (p *principal) configure(t *testing.T, target, text string) {
+	sum := md5.Sum([]byte(text))
+	p.send(t, "s3", "PUT /"+target, text, "Content-MD5", base64.StdEncoding.EncodeToString(sum[:])).ok(t)
 }
 
 func TestAMisspeltGuardChangesNothing(t *testing.T) {

@@ -60,7 +60,7 @@ func showAccount(v *visit) (*ui.Page, error) {
 		card{title: "Usage and quota", actions: []ui.Link{link("Change the quota", at+"/quota")}, load: func() (any, error) {
 			return v.usageOf(name, quota)
 		}},
-		card{title: "Access keys", actions: []ui.Link{link("Create a root key", at+"/keys/new")}, load: func() (any, error) {
+		card{title: "Access keys", actions: []ui.Link{link("Create a root key", at+"/keys/new")}, hidden: !keyListers(v, target{parts: map[string]string{"account": name}}), load: func() (any, error) {
 			keys, err := v.Admin.ListAccessKeys(v.ctx, name)
 			table := ui.NewTable("None. The account needs a key before anybody can use it.", "Access key ID", "Owner", "State", "Created", "Last used", "")
 			shown, next := paginate(v, keys)

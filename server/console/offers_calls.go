@@ -68,7 +68,8 @@ var (
 	rootKeyDeleters = asks(func(ctx context.Context, v *visit, t target) error {
 		return v.Admin.DeleteAccessKey(ctx, t.query.Get("id"))
 	})
-	analysts = asks(func(ctx context.Context, v *visit, _ target) error {
+	keyListers = asksOn("account", (*client.Client).ListAccessKeys)
+	analysts   = asks(func(ctx context.Context, v *visit, _ target) error {
 		return failure(v.Admin.AnalyzeAccess(ctx, "", ""))
 	})
 	rangeChangers = asks(func(ctx context.Context, v *visit, t target) error {

@@ -34,7 +34,7 @@ var messages = map[string]string{
 func refused(err error) error {
 	reason := store.ReasonOf(err)
 	code, ok := codes[reason]
-	if !ok {
+	if !ok || reason == machine.ReasonSize && !store.Is(err, store.KindTooLarge) { // a failed condition on the size has that reason too
 		return err
 	}
 	e := s3err.New(code).Because(err)

@@ -18,11 +18,11 @@ type Nodes interface {
 }
 
 func bucketRegistry(nodes Nodes) (*bucket.Registry, error) {
-	n, err := nodes.First()
+	n, err := nodes.FirstReady()
 	if err != nil {
 		return nil, err
 	}
-	return bucket.NewRegistry(n.Root()), nil
+	return bucket.NewRegistry(n.Store()), nil // large documents are rows
 }
 
 // nodeOf returns the name of a process's node, or that of the process.

@@ -95,7 +95,14 @@ func (r *restorer) authorizeBucket(owner string, originals ...*bucket.Bucket) er
 		}
 	}
 	copied := &bucket.Bucket{Name: r.NewName, Owner: owner}
-	return cmp.Or(authz.AuthorizeBucket(c, copied, create), authz.Authorize(c, authz.Question{Bucket: copied, Action: "s3:PutObject", Key: r.Path + "*", Every: true}))
+	actions := []string{create}
+	if originals[0].Has(bucket.FieldVersioning) {
+		actions = append(actions, "s3:PutBucketVersioning")
+	}
+	writes := func(action string) error {
+		return authz.Authorize(c, authz.Question{Bucket: copied, Action: action, Key: r.Path + "*", Every: true})
+	}
+	return cmp.Or(authz.AuthorizeBucket(c, copied, actions...), writes("s3:PutObject"), writes("s3:PutObjectTagging"))
 }
 
 // sourceBucket returns the bucket of the point.

@@ -175,8 +175,12 @@ func (r *restorer) notInPoint(what, name string, err error) error {
 }
 
 func (r *restorer) absent(what, name string) error {
+	where := ""
+	if r.caller.Scope() != "" {
+		where = " in the root account, and you may not restore those of others"
+	}
 	return &store.Error{
-		Op: "restore", Kind: store.KindNotFound, Err: fmt.Errorf("point %s has no %s %q", r.point.ID, what, name),
+		Op: "restore", Kind: store.KindNotFound, Err: fmt.Errorf("point %s has no %s %q%s", r.point.ID, what, name, where),
 		Hint: "if it was deleted before, choose an earlier point of `cairn offsite list` with --point",
 	}
 }
