@@ -61,7 +61,7 @@ func (e *env) furnish(name, request string) string {
 		e.do(200, "POST file-systems/"+fs+"/replication-configuration", `{"Destinations":[{}]}`)
 		ids = append(ids, "REPLICATED", fs)
 	}
-	e.do(200, "PUT file-systems/"+fs+"/policy", policyOf(`{"Effect":"Deny","Principal":"*","Action":"elasticfilesystem:ClientRootAccess"}`))
+	e.do(200, "PUT file-systems/"+fs+"/policy", policyOf(`{"Effect":"Deny","Principal":"*","Action":"elasticfilesystem:ClientWrite"}`))
 	return strings.NewReplacer(ids...).Replace(request)
 }
 
