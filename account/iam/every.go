@@ -24,5 +24,5 @@ func describesResource(key string) bool {
 	service, name, _ := strings.Cut(key, ":")
 	family, _, _ := strings.Cut(name, "/")
 	return service == "ec2" && name != "region" ||
-		slices.Contains([]string{"resourcetag", "existingobjecttag", "versionid", "policyarn", "permissionsboundary"}, family)
+		slices.Contains([]string{"resourcetag", "existingobjecttag", "requestobjecttag", "requestobjecttagkeys", "versionid", "policyarn", "permissionsboundary"}, family)
 }

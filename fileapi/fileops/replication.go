@@ -5,6 +5,7 @@ import (
 
 	"github.com/cairn-storage/cairn/account/caller"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
+	"github.com/cairn-storage/cairn/fileapi/guard"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -27,7 +28,7 @@ func (s *Service) Replicate(c *caller.Caller, name, to string) (*catalog.Filesys
 		return nil, err
 	}
 	to = cmp.Or(to, f.Name+"-replica")
-	if err := cmp.Or(Usable(f), s.ForbidsFiles(c, f), s.authorizeReplica(c, f, to)); err != nil {
+	if err := cmp.Or(Usable(f), s.Forbids(c, f, guard.ActionMount, guard.ActionRoot), s.authorizeReplica(c, f, to)); err != nil {
 		return nil, err
 	}
 	if err := c.Proceed(); err != nil {

@@ -91,10 +91,10 @@ func (s *Service) authorize(c *caller.Caller, f *catalog.Filesystem, accessPoint
 	return nil
 }
 
-// ForbidsFiles refuses a caller who is explicitly denied to mount a filesystem, or to do so as root. It
-// guards what shows or copies files regardless of their modes under an action of its own.
-func (s *Service) ForbidsFiles(c *caller.Caller, f *catalog.Filesystem) error {
-	for _, action := range []string{guard.ActionMount, guard.ActionRoot} {
+// Forbids refuses a caller who is explicitly denied one of some actions on a filesystem. It guards
+// what opens, shows or copies files under an action of its own.
+func (s *Service) Forbids(c *caller.Caller, f *catalog.Filesystem, actions ...string) error {
+	for _, action := range actions {
 		q, err := s.Request(c, f, action, "", nil)
 		if err != nil {
 			return err

@@ -47,8 +47,10 @@ func TestARestoreRunsAsItsCaller(t *testing.T) {
 	require.Contains(t, records, `"arn:aws:s3:::`+copied+`"`)
 
 	t.Run("it needs what a copy of the tags would", func(t *testing.T) {
-		_, r := restoreAs(t, w.root.newUser(t, allow("*"), deny("*", "s3:PutObjectTagging")), "payroll", "")
-		require.True(t, r.refused(t), r.body)
+		for _, denial := range []object{deny("*", "s3:PutObjectTagging"), denyIf("s3:PutObject", "StringEquals", "s3:RequestObjectTag/class", "public")} {
+			_, r := restoreAs(t, w.root.newUser(t, allow("*"), denial), "payroll", "")
+			require.True(t, r.refused(t), r.body)
+		}
 	})
 
 	t.Run("an operator who may make no root key restores too", func(t *testing.T) {
@@ -217,6 +219,8 @@ func TestTwoWaysToDoOneThingAgree(t *testing.T) {
 		u.admin(t, "GET /v1/files/"+f.id+"/space?path=/").ok(t)
 		squashed := newFilesystem(t, w, "test", object{"Effect": "Deny", "Action": "elasticfilesystem:ClientRootAccess"})
 		require.True(t, u.admin(t, "POST /v1/files/"+squashed.id+"/replication", object{}).denied(t))
+		export := object{"enabled": true, "allow": []object{{"network": "192.0.2.1", "root": true}}}
+		require.True(t, u.admin(t, "PATCH /v1/files/"+squashed.id+"/nfs", export).denied(t))
 	})
 
 	t.Run("a rule stays one in another spelling", func(t *testing.T) {

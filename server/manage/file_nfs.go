@@ -76,6 +76,11 @@ func (h *Files) ChangeNFSExport(c *caller.Caller, name string, q client.NFSExpor
 	if err != nil {
 		return nil, err
 	}
+	for _, rule := range update.Allow {
+		if err := h.Ops.Forbids(c, f, rule.Actions()...); err != nil {
+			return nil, err
+		}
+	}
 	err = h.Ops.ChangeAccess(c, f, func(s *catalog.Settings) (bool, error) {
 		err := update.Apply(f, s, h.Files.Region())
 		return update.Opens(f, s, h.Files.Region()), err

@@ -88,7 +88,7 @@ func (h *Files) Limit(c *caller.Caller, name string, q client.FileLimitsUpdate) 
 func (h *Files) openPath(c *caller.Caller, name, path, action string) (*catalog.Filesystem, error) {
 	f, err := h.Ops.Find(c, name, nil, action)
 	if err == nil && strings.Trim(path, "/") != "" {
-		err = h.Ops.ForbidsFiles(c, f)
+		err = h.Ops.Forbids(c, f, guard.ActionMount, guard.ActionRoot)
 	}
 	if err != nil {
 		return nil, err

@@ -59,22 +59,28 @@ type statement struct {
 func (r Rule) statement(f *catalog.Filesystem, region string) statement {
 	s := statement{
 		Sid:    fmt.Sprintf("NFS%016x", xxhash.Sum64String(r.Network.String()+r.AccessPoint)),
-		Effect: "Allow", Principal: "*", Action: []string{guard.ActionMount}, Resource: f.ARN(region),
+		Effect: "Allow", Principal: "*", Action: r.Actions(), Resource: f.ARN(region),
 		Condition: map[string]map[string]string{
 			"IpAddress":    {keySource: r.Network.String()},
 			"StringEquals": {"aws:PrincipalType": "Anonymous"},
 		},
 	}
-	if !r.ReadOnly {
-		s.Action = append(s.Action, guard.ActionWrite)
-	}
-	if r.Root {
-		s.Action = append(s.Action, guard.ActionRoot)
-	}
 	if r.AccessPoint != "" {
 		s.Condition["StringEquals"][keyAccessPoint] = f.AccessPointARN(region, r.AccessPoint)
 	}
 	return s
+}
+
+// Actions returns what the rule allows.
+func (r Rule) Actions() []string {
+	actions := []string{guard.ActionMount}
+	if !r.ReadOnly {
+		actions = append(actions, guard.ActionWrite)
+	}
+	if r.Root {
+		actions = append(actions, guard.ActionRoot)
+	}
+	return actions
 }
 
 // ruleOf returns the rule that a statement is, however its lists are spelt. One that was edited to mean something else is none.
