@@ -28,7 +28,7 @@ const file_raft_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
 	"raft.proto\x12\x05cairn\x1a\n" +
-	"call.proto2\xbb\x05\n" +
+	"call.proto2\xed\x05\n" +
 	"\x04Raft\x121\n" +
 	"\x06Append\x12\f.cairn.Frame\x1a\f.cairn.Frame\"\v\x82\xb5\x18\a\b\x81\x02\x10\x01\x18\x01\x12+\n" +
 	"\x04Vote\x12\f.cairn.Frame\x1a\f.cairn.Frame\"\a\x82\xb5\x18\x03\b\x82\x02\x121\n" +
@@ -39,7 +39,8 @@ const file_raft_proto_rawDesc = "" +
 	"\x05Leads\x12\f.cairn.Bytes\x1a\f.cairn.Bytes\"\t\x82\xb5\x18\x05\b\x86\x02\x10\x01\x121\n" +
 	"\bStanding\x12\f.cairn.Frame\x1a\f.cairn.Frame\"\t\x82\xb5\x18\x05\b\x87\x02\x10\x01\x12-\n" +
 	"\x04Tail\x12\f.cairn.Frame\x1a\f.cairn.Frame\"\t\x82\xb5\x18\x05\b\x88\x02\x10\x01\x120\n" +
-	"\aVacancy\x12\f.cairn.Frame\x1a\f.cairn.Frame\"\t\x82\xb5\x18\x05\b\x89\x02\x10\x01\x12+\n" +
+	"\aVacancy\x12\f.cairn.Frame\x1a\f.cairn.Frame\"\t\x82\xb5\x18\x05\b\x89\x02\x10\x01\x120\n" +
+	"\aFitness\x12\f.cairn.Frame\x1a\f.cairn.Frame\"\t\x82\xb5\x18\x05\b\x90\x02\x10\x01\x12+\n" +
 	"\x04Hash\x12\f.cairn.Frame\x1a\f.cairn.Frame\"\a\x82\xb5\x18\x03\b\xa1\x02\x12.\n" +
 	"\aVerdict\x12\f.cairn.Frame\x1a\f.cairn.Frame\"\a\x82\xb5\x18\x03\b\xa2\x02\x12-\n" +
 	"\x06Export\x12\f.cairn.Frame\x1a\f.cairn.Frame\"\a\x82\xb5\x18\x03\b\xa3\x02\x128\n" +
@@ -60,27 +61,29 @@ var file_raft_proto_depIdxs = []int32{
 	0,  // 6: cairn.Raft.Standing:input_type -> cairn.Frame
 	0,  // 7: cairn.Raft.Tail:input_type -> cairn.Frame
 	0,  // 8: cairn.Raft.Vacancy:input_type -> cairn.Frame
-	0,  // 9: cairn.Raft.Hash:input_type -> cairn.Frame
-	0,  // 10: cairn.Raft.Verdict:input_type -> cairn.Frame
-	0,  // 11: cairn.Raft.Export:input_type -> cairn.Frame
-	0,  // 12: cairn.Raft.RequestComparison:input_type -> cairn.Frame
-	0,  // 13: cairn.Raft.ForwardComparison:input_type -> cairn.Frame
-	0,  // 14: cairn.Raft.Append:output_type -> cairn.Frame
-	0,  // 15: cairn.Raft.Vote:output_type -> cairn.Frame
-	0,  // 16: cairn.Raft.TimeoutNow:output_type -> cairn.Frame
-	0,  // 17: cairn.Raft.Page:output_type -> cairn.Frame
-	0,  // 18: cairn.Raft.Beat:output_type -> cairn.Frame
-	1,  // 19: cairn.Raft.Leads:output_type -> cairn.Bytes
-	0,  // 20: cairn.Raft.Standing:output_type -> cairn.Frame
-	0,  // 21: cairn.Raft.Tail:output_type -> cairn.Frame
-	0,  // 22: cairn.Raft.Vacancy:output_type -> cairn.Frame
-	0,  // 23: cairn.Raft.Hash:output_type -> cairn.Frame
-	0,  // 24: cairn.Raft.Verdict:output_type -> cairn.Frame
-	0,  // 25: cairn.Raft.Export:output_type -> cairn.Frame
-	0,  // 26: cairn.Raft.RequestComparison:output_type -> cairn.Frame
-	0,  // 27: cairn.Raft.ForwardComparison:output_type -> cairn.Frame
-	14, // [14:28] is the sub-list for method output_type
-	0,  // [0:14] is the sub-list for method input_type
+	0,  // 9: cairn.Raft.Fitness:input_type -> cairn.Frame
+	0,  // 10: cairn.Raft.Hash:input_type -> cairn.Frame
+	0,  // 11: cairn.Raft.Verdict:input_type -> cairn.Frame
+	0,  // 12: cairn.Raft.Export:input_type -> cairn.Frame
+	0,  // 13: cairn.Raft.RequestComparison:input_type -> cairn.Frame
+	0,  // 14: cairn.Raft.ForwardComparison:input_type -> cairn.Frame
+	0,  // 15: cairn.Raft.Append:output_type -> cairn.Frame
+	0,  // 16: cairn.Raft.Vote:output_type -> cairn.Frame
+	0,  // 17: cairn.Raft.TimeoutNow:output_type -> cairn.Frame
+	0,  // 18: cairn.Raft.Page:output_type -> cairn.Frame
+	0,  // 19: cairn.Raft.Beat:output_type -> cairn.Frame
+	1,  // 20: cairn.Raft.Leads:output_type -> cairn.Bytes
+	0,  // 21: cairn.Raft.Standing:output_type -> cairn.Frame
+	0,  // 22: cairn.Raft.Tail:output_type -> cairn.Frame
+	0,  // 23: cairn.Raft.Vacancy:output_type -> cairn.Frame
+	0,  // 24: cairn.Raft.Fitness:output_type -> cairn.Frame
+	0,  // 25: cairn.Raft.Hash:output_type -> cairn.Frame
+	0,  // 26: cairn.Raft.Verdict:output_type -> cairn.Frame
+	0,  // 27: cairn.Raft.Export:output_type -> cairn.Frame
+	0,  // 28: cairn.Raft.RequestComparison:output_type -> cairn.Frame
+	0,  // 29: cairn.Raft.ForwardComparison:output_type -> cairn.Frame
+	15, // [15:30] is the sub-list for method output_type
+	0,  // [0:15] is the sub-list for method input_type
 	0,  // [0:0] is the sub-list for extension type_name
 	0,  // [0:0] is the sub-list for extension extendee
 	0,  // [0:0] is the sub-list for field type_name

@@ -307,7 +307,8 @@ func (q *question) onSnapshot(ctx context.Context, take func(context.Context) (*
 	if err != nil {
 		return nil, err
 	}
-	return f(&reader{rows: snap, rng: rng, mirror: mirror, state: state, leaderless: snap.Leaderless})
+	reply, err := f(&reader{rows: snap, rng: rng, mirror: mirror, state: state, leaderless: snap.Leaderless})
+	return reply, q.group.Answer(err)
 }
 
 // dependsOn reports whether a command may change the rows of the question's namespace.

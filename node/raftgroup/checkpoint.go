@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2"
 	"github.com/hashicorp/raft"
 )
 
@@ -55,7 +54,7 @@ func (s scrubbedFSM) ApplyBatch(logs []*raft.Log) []any {
 	return out
 }
 
-// apply applies entries unless the replica is quarantined. A damaged table quarantines a
+// apply applies entries unless the replica is quarantined. Damage quarantines a
 // replica that has others to copy from; any other failure halts it.
 func (s scrubbedFSM) apply(logs []*raft.Log, out []any) error {
 	g := s.g
@@ -65,12 +64,15 @@ func (s scrubbedFSM) apply(logs []*raft.Log, out []any) error {
 	if g.scrub.quarantined.Load() {
 		return errQuarantined
 	}
+	began := g.fitness.applies.begin()
 	err := g.fsm.applyBatch(logs, out)
+	g.fitness.applies.end(began)
 	if err == nil {
 		return nil
 	}
-	replaceable := pebble.IsCorruptionError(err) && g.started.Load() && len(g.otherVoters()) > 0
-	if !replaceable || g.quarantine("it cannot read its rows: "+err.Error(), nil) != nil {
+	if isDamage(err) && g.started.Load() && len(g.otherVoters()) > 0 {
+		g.quarantineUnreadable("it cannot read its rows: " + err.Error())
+	} else {
 		g.fsm.halt(err)
 	}
 	return err

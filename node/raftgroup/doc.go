@@ -90,8 +90,8 @@
 //
 // A replica that differs or cannot read is quarantined (quarantine.go) and replaces its
 // rows. Raft's own InstallSnapshot is not used, because it discards the log, and with it
-// entries that the replica has acknowledged. (1) The quarantine is synced in the Raft log.
-// From then on entries are stored but not applied, so the log is not cut. (2) The stream of
+// entries that the replica has acknowledged. (1) The quarantine is synced in the Raft log,
+// unless the replica met the damage itself (damage.go). From then on entries are stored but not applied, so the log is not cut. (2) The stream of
 // a good replica, no older than the damaged rows, is written into tables under install/.
 // (3) When the log reaches their position and no reader is left, one atomic, durable step
 // excises the old rows and ingests the tables. (4) Later entries are applied from the log.

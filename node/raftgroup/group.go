@@ -50,6 +50,7 @@ type Group struct {
 	lead    lead
 	scrub   groupScrub
 	outage  outage
+	fitness fitness
 
 	transfer transferGate
 
@@ -101,6 +102,8 @@ func (h *Host) newGroup(id GroupID) (*Group, error) {
 	g.ctx, g.cancel = context.WithCancel(h.ctx)
 	g.queue.init()
 	g.lead.init()
+	g.fitness.commits.slow = h.opts.HeartbeatTimeout
+	g.fitness.applies.slow = h.opts.HeartbeatTimeout
 	h.groups[id] = g
 	return g, nil
 }
@@ -334,8 +337,8 @@ func (g *Group) usable() error {
 	if g.h.dead() || g.ctx.Err() != nil {
 		return g.unavailable("the replica is stopped")
 	}
-	if g.leaderBlocked() {
-		return g.unavailable(errLeaderBlocked.Error())
+	if g.silenced() {
+		return g.unavailable(errGaveWay.Error())
 	}
 	return nil
 }

@@ -36,6 +36,7 @@ type guardFS struct {
 
 	serving atomic.Bool // the host has opened and is not stopping
 	waiting busyClock   // of the calls that lack a resource
+	reads   delayClock
 }
 
 // await repeats op while it lacks a resource and the host serves.
@@ -251,6 +252,7 @@ func (f *guardFile) WriteAt(p []byte, off int64) (int, error) {
 
 // ReadAt implements vfs.File.
 func (f *guardFile) ReadAt(p []byte, off int64) (int, error) {
+	defer f.g.reads.end(f.g.reads.begin())
 	return awaitResult(f.g, func() (int, error) { return f.File.ReadAt(p, off) })
 }
 

@@ -24,6 +24,8 @@ const hashRate = 8 << 20
 // hashRows hashes exactly what a snapshot carries to another replica: group time and all
 // replicated rows. It closes snap.
 func (g *Group) hashRows(ctx context.Context, c *checkpoint, snap *pebble.Snapshot, at store.Time) hashReply {
+	g.scrub.hashing.Store(true)
+	defer g.scrub.hashing.Store(false)
 	p, sum := &pacer{ctx: ctx, c: c}, sha256.New()
 	rows, err := newStreamReader(snap, g.id, at)
 	if err == nil {

@@ -21,8 +21,8 @@ func (t *transport) SetHeartbeatHandler(func(raft.RPC)) {}
 
 // sendHeartbeat sends a heartbeat together with those of the other groups.
 func (t *transport) sendHeartbeat(id raft.ServerID, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
-	if t.g.leaderBlocked() {
-		return errLeaderBlocked
+	if t.g.silenced() {
+		return errGaveWay
 	}
 	lanes, err := t.h.peers.to(id)
 	if err != nil {

@@ -33,6 +33,7 @@ type Host struct {
 	scrub     hostScrub
 	leaving   atomic.Bool
 	purging   atomic.Bool
+	logWrites delayClock
 
 	ctx      context.Context // ends when the host closes or is given up
 	cancel   context.CancelFunc
@@ -63,6 +64,8 @@ func Open(o Options) (*Host, error) {
 	h := &Host{opts: o, log: o.Logger, groups: map[GroupID]*Group{}, givenUp: make(chan struct{})}
 	h.ctx, h.cancel = context.WithCancel(context.Background())
 	h.guard = newGuardFS(o.FS, h.giveUp)
+	h.guard.reads.slow = o.HeartbeatTimeout
+	h.logWrites.slow = o.HeartbeatTimeout
 	if err := h.openDisk(); err != nil {
 		h.cancel()
 		return nil, err

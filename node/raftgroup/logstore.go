@@ -153,6 +153,7 @@ func (s *logStore) stored(first uint64, logs []*raft.Log, size int) {
 
 // await waits for a write for at most WriteTimeout.
 func (s *logStore) await(w *raftlog.Write) error {
+	defer s.h.logWrites.end(s.h.logWrites.begin())
 	t := time.NewTimer(s.h.opts.WriteTimeout)
 	defer t.Stop()
 	select {

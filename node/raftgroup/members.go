@@ -206,15 +206,15 @@ func (g *Group) responds(m Member) bool {
 	return time.Since(g.trans.progress.get(m.serverID(), g.raft.LastIndex()).heard) < 3*g.h.opts.HeartbeatTimeout
 }
 
-// CanLead reports whether the voter on a node responds, keeps up with this leader, has room, is
-// not stalled and is not about to stop.
+// CanLead reports whether the voter on a node responds, keeps up with this leader, has room, and is
+// neither stalled nor reluctant.
 func (g *Group) CanLead(node placement.NodeID) bool {
 	m, ok := memberOn(g.Members(), node)
 	if !ok || !m.Voter {
 		return false
 	}
 	p := g.trans.progress.get(m.serverID(), g.raft.LastIndex())
-	return g.responds(m) && !p.since.IsZero() && !p.full && !p.muted && !p.leaving && !p.stalled
+	return g.responds(m) && !p.since.IsZero() && !p.full && !p.muted && !p.reluctant && !p.stalled
 }
 
 // leadsIn reports whether this replica leads in the given term.

@@ -42,7 +42,7 @@ func (h *Host) watchOutages() {
 		case <-t.C:
 		}
 		for _, g := range h.running() {
-			g.yieldIfStalled()
+			g.yieldIfUnfit()
 			if _, id := g.raft.LeaderWithID(); id != "" {
 				g.outage.fellows.Store(nil)
 				if g.missesLeader() && !g.outage.succeeding.Swap(true) {

@@ -74,10 +74,8 @@ func (h *Host) dbOptions() *pebble.Options {
 				h.log.Warn("metadata store", "err", explainDamage(err))
 				h.failed.tell(err)
 			},
-			DataCorruption: func(info pebble.DataCorruptionInfo) {
-				h.log.Error("metadata store: a table is damaged", "info", info.String())
-			},
-			FlushBegin: func(pebble.FlushInfo) { h.flushedAt.Store(h.appended.Load()) },
+			DataCorruption: h.tableDamaged,
+			FlushBegin:     func(pebble.FlushInfo) { h.flushedAt.Store(h.appended.Load()) },
 		},
 	}
 	// A table that came in as if it were a memtable would be lost with the memtables.

@@ -3,6 +3,7 @@ package raftgroup
 import (
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -21,7 +22,7 @@ var errQuarantined = errors.New("this replica's metadata is damaged and is being
 func (g *Group) quarantine(why string, sources []placement.NodeID) error {
 	was := false
 	err := g.updateScrub(func(r *scrubRecord) {
-		was = r.quarantine != ""
+		was = g.scrub.quarantined.Load()
 		r.quarantine, r.sources = shorten(why), sources
 	})
 	if err == nil && !was {
@@ -29,6 +30,22 @@ func (g *Group) quarantine(why string, sources []placement.NodeID) error {
 		g.resumeQuarantine()
 	}
 	return err
+}
+
+// quarantineUnreadable is [Group.quarantine] for rows that cannot be read. It waits for no disk, and is
+// not durable: such damage shows again, and if all replicas fail alike, a restart must get them back.
+func (g *Group) quarantineUnreadable(why string) {
+	s := &g.scrub
+	s.mu.Lock()
+	was := s.quarantined.Swap(true)
+	if !was {
+		s.unreadable, s.since, s.replaceErr = shorten(why), time.Now(), nil
+	}
+	s.mu.Unlock()
+	if !was {
+		g.log.Error("the replica is damaged; copying its metadata from another replica", "why", why)
+		g.resumeQuarantine()
+	}
 }
 
 // resumeQuarantine starts the work that ends a quarantine, if there is one.

@@ -83,9 +83,7 @@ func (t *transport) serveAppend(ctx context.Context, from raft.ServerID, d *deco
 	if r.Success && t.g.muted.Load() {
 		t.g.boundLoss(from, c.req.Term)
 	}
-	cond := condition{muted: t.g.muted.Load(), full: t.h.space.full.Load(), leaving: t.h.leaving.Load()}
-	cond.stalled = t.h.announcesStall()
-	return &fabric.Message{Head: encodeAppendReply(r, cond)}, nil
+	return &fabric.Message{Head: encodeAppendReply(r, t.g.condition())}, nil
 }
 
 func (t *transport) serveVote(ctx context.Context, from raft.ServerID, d *decoder, _ *fabric.Message) (*fabric.Message, error) {

@@ -266,8 +266,9 @@ func (g *Group) catchUpStep() (done bool, err error) {
 		return false, err
 	}
 	g.log.Info("the rows of the damaged replica were replaced", "index", g.fsm.pos.Load().index)
+	why := g.ScrubStats().Quarantine
 	return true, g.updateScrub(func(r *scrubRecord) {
-		r.replaced, r.replacedAt, r.replacedWhy = r.replaced+1, store.TimeOf(g.h.opts.Clock()), r.quarantine
+		r.replaced, r.replacedAt, r.replacedWhy = r.replaced+1, store.TimeOf(g.h.opts.Clock()), why
 		r.quarantine, r.sources = "", nil
 	})
 }

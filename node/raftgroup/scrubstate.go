@@ -1,6 +1,7 @@
 package raftgroup
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"sync/atomic"
@@ -35,6 +36,7 @@ type groupScrub struct {
 	quarantined atomic.Bool
 	readers     atomic.Int64 // open snapshots of the rows; see pinRows
 
+	hashing   atomic.Bool // it reads its rows for a comparison
 	comparing atomic.Bool
 	fullSpeed atomic.Bool
 	read      atomic.Uint64 // bytes that all replicas have read in this comparison
@@ -43,6 +45,7 @@ type groupScrub struct {
 
 	mu          sync.Mutex
 	record      scrubRecord
+	unreadable  string // why it is quarantined, if the record does not say
 	wanted      uint64 // a comparison at this index or later was requested
 	wantedAt    time.Time
 	since       time.Time // of the quarantine, or of the start if that is later
@@ -95,16 +98,22 @@ func (g *Group) updateScrub(change func(*scrubRecord)) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.record.quarantine == "" {
+	if !s.quarantined.Load() {
 		s.since, s.replaceErr = time.Now(), nil
 	}
 	if r.last.Index >= s.wanted {
 		s.fullSpeed.Store(false)
 	}
+	if r.replaced != s.record.replaced {
+		s.unreadable = ""
+	}
 	s.record = r
-	s.quarantined.Store(r.quarantine != "")
+	s.quarantined.Store(s.whyLocked() != "")
 	return nil
 }
+
+// whyLocked returns why the replica is quarantined, or "".
+func (s *groupScrub) whyLocked() string { return cmp.Or(s.record.quarantine, s.unreadable) }
 
 // RequestComparison notes that the rows as they are now should be compared. The
 // caller of [Group.Compare] learns of it from [Host.ComparisonRequests]. A request that
@@ -185,12 +194,12 @@ func (g *Group) ScrubStats() ScrubStats {
 	r := &s.record
 	st := ScrubStats{
 		Last: r.last, Comparing: s.comparing.Load(), FullSpeed: s.fullSpeed.Load(), Read: s.read.Load(),
-		Quarantine: r.quarantine, Replaced: r.replaced, ReplacedAt: r.replacedAt, ReplacedWhy: r.replacedWhy,
+		Quarantine: s.whyLocked(), Replaced: r.replaced, ReplacedAt: r.replacedAt, ReplacedWhy: r.replacedWhy,
 	}
 	if s.wanted > r.last.Index {
 		st.Wanted, st.WantedFor = s.wanted, time.Since(s.wantedAt)
 	}
-	if r.quarantine != "" && s.replaceErr != nil {
+	if st.Quarantine != "" && s.replaceErr != nil {
 		st.ReplaceErr, st.Stuck = s.replaceErr, time.Since(s.since) > stuckAfter*g.h.opts.HeartbeatTimeout
 	}
 	return st

@@ -175,6 +175,7 @@ func (h *Host) startScrub() {
 		g.adoptRequest(q)
 		return noFields{}, nil, nil
 	})
+	handleCoded(h, rpc.RaftFitness, serveFitness)
 	handleCoded(h, rpc.RaftRequestComparison, func(_ context.Context, g *Group, _ raft.ServerID, _ *noFields) (coded, []byte, error) {
 		g.RequestComparison(false)
 		return noFields{}, nil, nil

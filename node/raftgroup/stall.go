@@ -1,8 +1,6 @@
 package raftgroup
 
 import (
-	"errors"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -12,16 +10,7 @@ import (
 
 // A replica is stalled while its host waits for a descriptor, memory or quota. Raft does not
 // notice, because the log and the heartbeats still work, so a stalled leader would keep its group
-// from serving. It transfers the leadership instead. Slowness alone is no stall: the other replicas
-// may be as slow, and would pass the leadership around.
-//
-// If its queue of batches is full, Raft's main loop is blocked and no transfer is possible. Such a
-// leader stops sending, so that the others elect a new one.
-
-// maxQueuedBatches is the capacity of hashicorp/raft's queue for the state machine.
-const maxQueuedBatches = 128
-
-var errLeaderBlocked = errors.New("this leader cannot apply entries at present")
+// from serving. It transfers the leadership instead. giveway.go covers all other causes.
 
 // busyClock measures how long operations have been in progress without a break.
 type busyClock struct {
@@ -61,38 +50,20 @@ func (c *busyClock) elapsed() time.Duration {
 // no promise should count on it: it stops storing entries once its queue is full.
 func (g *Group) Stalled() bool { return g.h.guard.waiting.elapsed() > g.h.opts.WriteTimeout }
 
-// announcesStall reports whether this host's replies tell leaders that it is stalled.
-func (h *Host) announcesStall() bool {
-	return h.guard.waiting.elapsed() > h.opts.HeartbeatTimeout
-}
-
 // reportsStall reports whether a follower was stalled when this leader last heard from it.
 func (g *Group) reportsStall(m Member) bool {
 	return g.trans.progress.get(m.serverID(), g.raft.LastIndex()).stalled
 }
 
-// leaderBlocked reports whether this replica leads other voters, and its stall has blocked Raft's main loop.
-func (g *Group) leaderBlocked() bool {
-	if !g.started.Load() || g.raft.State() != raft.Leader {
-		return false
-	}
-	return g.Stalled() && g.queuedBatches() >= maxQueuedBatches && len(g.otherVoters()) > 0
-}
-
-// queuedBatches returns the number of committed batches that wait for the state machine.
-func (g *Group) queuedBatches() int {
-	n, _ := strconv.Atoi(g.raft.Stats()["fsm_pending"]) // always a number
-	return n
-}
-
-// yieldIfStalled transfers the leadership of a stalled replica to one that is not stalled. Even a
-// full one serves reads and deletions.
-func (g *Group) yieldIfStalled() {
+// yieldIfUnfit ends the leadership of a replica that is stalled or held up. Even a full successor
+// serves reads and deletions.
+func (g *Group) yieldIfUnfit() {
+	g.giveWayIfHeldUp()
 	g.yield(g.Stalled, g.successors, "the metadata store waits for a file descriptor, memory or quota; transferring leadership. Raise the node's limit")
 }
 
 // awaitEntry waits for the outcome of an entry. Raft answers a committed entry only when it is
-// applied, so a stalled replica that no longer leads gives up, and its callers find the new leader.
+// applied, so a delayed replica that no longer leads gives up, and its callers find the new leader.
 func (g *Group) awaitEntry(f raft.Future) error {
 	done := make(chan error, 1)
 	go func() { done <- f.Error() }()
@@ -106,7 +77,7 @@ func (g *Group) awaitEntry(f raft.Future) error {
 			return raft.ErrRaftShutdown
 		case <-poll.C:
 		}
-		if g.leaderBlocked() || g.raft.State() != raft.Leader && g.Stalled() {
+		if g.silenced() || g.raft.State() != raft.Leader && g.localDelay() > g.h.opts.WriteTimeout {
 			return raft.ErrLeadershipLost
 		}
 	}

@@ -3,6 +3,7 @@ package raftgroup
 import (
 	"context"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -47,6 +48,14 @@ func newStallCluster(t *testing.T, voters int) *stallCluster {
 		require.NoError(t, n.db.Flush())
 	}
 	return c
+}
+
+// maxQueuedBatches is the capacity of hashicorp/raft's queue for the state machine.
+const maxQueuedBatches = 128
+
+func (g *Group) queuedBatches() int {
+	n, _ := strconv.Atoi(g.raft.Stats()["fsm_pending"])
+	return n
 }
 
 func (c *stallCluster) follower() *testNode {

@@ -40,6 +40,7 @@ func (g *Group) submit(fn func() raft.Future) error {
 		g.transfer.passing.Add(-1)
 		return raft.ErrLeadershipTransferInProgress
 	}
+	defer g.fitness.commits.end(g.fitness.commits.begin())
 	future := fn()
 	g.transfer.passing.Add(-1)
 	return g.awaitEntry(future)
@@ -69,7 +70,7 @@ func (g *Group) TransferLeadership(ctx context.Context, to placement.NodeID) err
 }
 
 // successors returns the other voters that respond and are neither muted nor stalled. Those that
-// are full or about to stop come last; among equals, the longest log comes first.
+// are full or reluctant come last; among equals, the longest log comes first.
 func (g *Group) successors() []Member {
 	var preferred, others []Member
 	matched := map[placement.NodeID]uint64{}
@@ -78,7 +79,7 @@ func (g *Group) successors() []Member {
 		matched[m.Node] = p.matched
 		switch {
 		case !m.Voter || !g.responds(m) || p.muted || p.stalled || p.matched == 0:
-		case p.full || p.leaving:
+		case p.full || p.reluctant:
 			others = append(others, m)
 		default:
 			preferred = append(preferred, m)

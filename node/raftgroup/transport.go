@@ -135,8 +135,8 @@ func (t *transport) sendAppend(id raft.ServerID, c appendCall, resp *raft.Append
 	if err := t.checkSendTerm(c.req.Term); err != nil {
 		return err
 	}
-	if t.g.leaderBlocked() {
-		return errLeaderBlocked
+	if t.g.silenced() {
+		return errGaveWay
 	}
 	t.progress.begin(id)
 	b, err := t.call(t.h.opts.WriteTimeout+t.h.opts.HeartbeatTimeout, id, rpc.RaftAppend, c.encode)
@@ -193,6 +193,9 @@ func (t *transport) sendVote(id raft.ServerID, c voteCall) (term uint64, granted
 	}
 	if t.g.scrub.quarantined.Load() {
 		return 0, false, errQuarantined
+	}
+	if !c.transfer && t.g.gaveWayWithin(lastToCampaign) {
+		return 0, false, errGaveWay
 	}
 	b, err := t.call(voteTimeout, id, rpc.RaftVote, func(head []byte) ([]byte, [][]byte) { return c.encode(head), nil })
 	if err != nil {

@@ -89,6 +89,7 @@ func (g *Group) watch(notify <-chan bool) {
 			}
 			g.h.opts.Killpoint.At("leader/elected")
 			g.trans.progress.forget()
+			g.fitness.commits.forget()
 			if term, ok := g.barrier(); ok {
 				g.h.opts.Killpoint.At("leader/caught-up")
 				g.lead.set(term)

@@ -141,16 +141,16 @@ const (
 	flagNoBackoff = 2
 	flagMuted     = 4
 	flagFull      = 8
-	flagLeaving   = 16
+	flagReluctant = 16
 	flagStalled   = 32
 )
 
 // condition is what a follower says of itself in such a reply.
 type condition struct {
-	muted   bool // it lost a part of its log
-	full    bool // its disk has less than Options.MinFree
-	leaving bool // its host is about to stop
-	stalled bool // see stall.go
+	muted     bool // it lost a part of its log
+	full      bool // its disk has less than Options.MinFree
+	reluctant bool // it has lately given way, is slow, or is about to stop
+	stalled   bool // see stall.go
 }
 
 func encodeAppendReply(r *raft.AppendEntriesResponse, c condition) []byte {
@@ -164,8 +164,8 @@ func encodeAppendReply(r *raft.AppendEntriesResponse, c condition) []byte {
 	if c.full {
 		flags |= flagFull
 	}
-	if c.leaving {
-		flags |= flagLeaving
+	if c.reluctant {
+		flags |= flagReluctant
 	}
 	if c.stalled {
 		flags |= flagStalled
@@ -183,7 +183,7 @@ func decodeAppendReply(b []byte, r *raft.AppendEntriesResponse) (condition, erro
 	r.Success, r.NoRetryBackoff = flags&flagSuccess != 0, flags&flagNoBackoff != 0
 	r.Term, r.LastLog = d.uvarint(), d.uvarint()
 	return condition{
-		muted: flags&flagMuted != 0, full: flags&flagFull != 0, leaving: flags&flagLeaving != 0, stalled: flags&flagStalled != 0,
+		muted: flags&flagMuted != 0, full: flags&flagFull != 0, reluctant: flags&flagReluctant != 0, stalled: flags&flagStalled != 0,
 	}, malformed(&d)
 }
 

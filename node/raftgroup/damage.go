@@ -1,0 +1,64 @@
+package raftgroup
+
+import (
+	"bytes"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/cairn-storage/cairn/store"
+)
+
+// Damage that a replica meets by itself, without a comparison.
+//
+// A table with a bad checksum is this disk's fault, so its replicas are quarantined at once. A row that
+// makes no sense may be the same on all replicas: the leader gives way, and a comparison decides. The
+// last replica in service stays, and answers what it can.
+
+// tableDamaged quarantines the replicas with rows in a damaged table. Pebble calls it from
+// the read or the compaction that met the damage. One that is being compared is left to the comparison.
+func (h *Host) tableDamaged(info pebble.DataCorruptionInfo) {
+	h.log.Error("metadata store: a table is damaged", "info", info.String())
+	for _, g := range h.running() {
+		lower, upper := groupBounds(g.id)
+		overlaps := bytes.Compare(info.Bounds.Start, upper) < 0 && info.Bounds.End.IsUpperBoundFor(bytes.Compare, lower)
+		if overlaps && !g.scrub.hashing.Load() && g.hasStandIn() {
+			g.quarantineUnreadable("file " + info.Path + " is damaged")
+		}
+	}
+}
+
+// hasStandIn reports whether another replica is known to be in service.
+func (g *Group) hasStandIn() bool {
+	leader, known := g.Leader()
+	if leader == g.self.Node {
+		return len(g.successors()) > 0
+	}
+	return known
+}
+
+// isDamage reports whether an error says that the rows are not what was written.
+func isDamage(err error) bool {
+	return pebble.IsCorruptionError(err) || store.Is(err, store.KindCorrupt)
+}
+
+// Answer returns what the sender of a query gets for its error. If the fault may be this replica's
+// and another can take over, that is [store.KindUnavailable], on which the sender asks again.
+func (g *Group) Answer(err error) error {
+	if !isDamage(err) && !store.Is(err, store.KindInternal) {
+		return err
+	}
+	unusable := g.usable()
+	if unusable != nil {
+		return unusable
+	}
+	if len(g.eagerSuccessors()) == 0 {
+		return err
+	}
+	if !g.reluctant() {
+		g.log.Error("a query failed on this replica's rows; comparing them with the others", "err", err)
+		g.RequestComparison(true)
+	}
+	g.noteGivingWay()
+	g.yield(g.reluctant, g.eagerSuccessors, "this replica cannot answer a query; transferring leadership")
+	return g.unavailable("this replica cannot answer the query, and is transferring leadership")
+}

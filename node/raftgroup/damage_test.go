@@ -1,0 +1,79 @@
+package raftgroup
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cairn-storage/cairn/store"
+)
+
+func TestDamageMetByAQueryIsReplaced(t *testing.T) {
+	withCompared(t, 3, func(t *testing.T, c *cluster, _ *Session) {
+		damaged := c.leader()
+		damaged.rotTables(t)
+		_, err := readOn(damaged.g, "a")
+		require.True(t, isDamage(err), err)
+		require.Equal(t, store.KindUnavailable, store.KindOf(damaged.g.Answer(err)), "the sender asks again")
+		c.leader(damaged)
+		c.awaitReplaced(damaged, 3)
+	})
+}
+
+func TestLastReplicaStaysInServiceDespiteDamage(t *testing.T) {
+	withCompared(t, 3, func(t *testing.T, c *cluster, _ *Session) {
+		c.holdExports()
+		var out []*testNode
+		for range c.nodes {
+			leader := c.leader(out...)
+			time.Sleep(3 * c.hb)
+			leader.rotTables(t)
+			_, err := readOn(leader.g, "a")
+			require.Error(t, err)
+			out = append(out, leader)
+		}
+		last := out[2].g
+		require.Empty(t, last.ScrubStats().Quarantine)
+		require.True(t, last.IsLeader())
+	})
+}
+
+func TestLeaderWithACorruptRowGivesWayAndIsCompared(t *testing.T) {
+	withCompared(t, 3, func(t *testing.T, c *cluster, _ *Session) {
+		odd := c.leader()
+		odd.falsify(t, 99)
+		corrupt := store.Errorf(store.KindCorrupt, "decode", "row")
+		require.Equal(t, store.KindUnavailable, store.KindOf(odd.g.Answer(corrupt)))
+		next := c.leader(odd)
+		require.NoError(t, odd.g.ForwardRequest(t.Context()))
+		require.NotZero(t, next.g.ScrubStats().Wanted)
+		c.expect(map[*testNode]Finding{odd: Quarantined})
+		c.awaitReplaced(odd, 3)
+	})
+}
+
+// A row that every replica has wrong must not pass the leadership around for ever.
+func TestRowThatIsCorruptEverywhereIsAnError(t *testing.T) {
+	withCompared(t, 3, func(t *testing.T, c *cluster, _ *Session) {
+		corrupt := store.Errorf(store.KindCorrupt, "decode", "row")
+		var answers []store.ErrKind
+		for range 5 {
+			answers = append(answers, store.KindOf(c.leader().g.Answer(corrupt)))
+			time.Sleep(6 * c.hb)
+		}
+		again, final := store.KindUnavailable, store.KindCorrupt
+		require.Equal(t, []store.ErrKind{again, again, final, final, final}, answers)
+		require.EqualValues(t, 3, c.read("a"))
+	})
+}
+
+func TestOrdinaryErrorsOfQueriesPass(t *testing.T) {
+	withCompared(t, 3, func(t *testing.T, c *cluster, _ *Session) {
+		g := c.leader().g
+		missing := store.Errorf(store.KindNotFound, "get", "no such key")
+		require.NoError(t, g.Answer(nil))
+		require.Same(t, missing, g.Answer(missing))
+		require.False(t, g.reluctant())
+	})
+}
