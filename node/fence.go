@@ -9,6 +9,7 @@ import (
 
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/node/route"
 	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
@@ -128,13 +129,15 @@ func (n *Node) openFence() error {
 	if err := n.checkIdentityIsCurrent(); err != nil {
 		return err
 	}
-	n.fence = &fence{Fabric: n.opts.Fabric, expelled: n.expel, checkRelease: n.guard.checkRelease}
+	n.fence = &fence{expelled: n.expel, checkRelease: n.guard.checkRelease}
 	n.fence.removed.Store(new(slices.Clone(n.id.Removed)))
 	n.fence.givenUp.since = n.started
 	n.fence.givenUp.wake = make(chan struct{}, 1)
 	n.fence.givenUp.load(n.id)
 	n.fence.history.followed.Store(uint32(n.id.History))
 	n.fence.history.news = make(chan sighting, 1)
+	n.router = route.New(n.opts.Fabric, n.fence.blocks)
+	n.fence.Fabric = n.router
 	n.fabric = n.fence
 	return nil
 }

@@ -31,6 +31,7 @@ import (
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/node/recovery"
 	"github.com/cairn-storage/cairn/node/root"
+	"github.com/cairn-storage/cairn/node/route"
 	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/node/scrub"
 	"github.com/cairn-storage/cairn/node/space"
@@ -56,6 +57,7 @@ type Node struct {
 	planner   *root.Planner
 	space     *space.Meter
 	addresses *addressBook
+	router    *route.Router
 
 	// The parts below need the root and exist once ready is closed.
 	rows     *meta.Client
@@ -170,6 +172,8 @@ func (n *Node) open(ctx context.Context) error {
 			return err
 		}
 	}
+	n.router.ServeRelays(n.fence)
+	n.running.Go(func() { n.router.Run(ctx) })
 	n.running.Go(func() { n.clock.Run(ctx) })
 	if err := n.disks.open(); err != nil {
 		return err

@@ -27,7 +27,8 @@ import (
 const bulkConns = 3
 
 // peerConns are the connections to one peer: the first for control traffic, so
-// that a heartbeat never queues behind a shard, the others for the rest.
+// that a heartbeat never queues behind a shard, the last for probes of the link, which must
+// not either, and the others for the rest.
 type peerConns struct {
 	addr string
 	tls  *tls.Config
@@ -38,7 +39,7 @@ type peerConns struct {
 	endStreams context.CancelFunc
 
 	mu    sync.Mutex
-	conns [1 + bulkConns]*grpc.ClientConn
+	conns [1 + bulkConns + 1]*grpc.ClientConn
 }
 
 func newPeerConns(addr string, cfg *tls.Config, r *reserve) *peerConns {
@@ -78,7 +79,7 @@ func (p *peerConns) call(ctx context.Context, to placement.NodeID, m Method, req
 func (p *peerConns) callGRPC(ctx context.Context, to placement.NodeID, m Method, req *Message) (*Message, error) {
 	conn, err := p.conn(m)
 	if err != nil {
-		return nil, unreachable(to, err.Error())
+		return nil, Unreachable(to, err.Error())
 	}
 	return invoke(ctx, conn, to, m, req)
 }
@@ -86,7 +87,9 @@ func (p *peerConns) callGRPC(ctx context.Context, to placement.NodeID, m Method,
 // conn returns the connection for a method, making it if needed.
 func (p *peerConns) conn(m Method) (*grpc.ClientConn, error) {
 	i := 0
-	if m >= 0x0300 {
+	if m.probes() {
+		i = 1 + bulkConns
+	} else if !m.Control() {
 		i = 1 + int(p.next.Add(1)%bulkConns)
 	}
 	p.mu.Lock()
@@ -169,7 +172,7 @@ func clientTLS(base *tls.Config, id placement.NodeID) *tls.Config {
 func CallOpen(ctx context.Context, addr string, cfg *tls.Config, m Method, req *Message) (*Message, error) {
 	conn, err := dial(addr, cfg, &reserve{})
 	if err != nil {
-		return nil, unreachable(0, err.Error())
+		return nil, Unreachable(0, err.Error())
 	}
 	defer conn.Close()
 	return invoke(ctx, conn, 0, m, req)
@@ -181,7 +184,7 @@ func repeatFailed(ctx context.Context, to placement.NodeID, first, second error)
 	if ctx.Err() != nil {
 		return callEnded(to, ctx.Err())
 	}
-	e := &store.Error{Op: "call", Kind: store.KindTimeout, Resource: fmt.Sprintf("node %d", to), Err: fmt.Errorf("%v; then %v", first, second)}
+	e := Failed(to, store.KindTimeout, fmt.Errorf("%v; then %v", first, second))
 	if store.ReasonOf(second) == store.ReasonRefused {
 		e.Reason = store.ReasonRefused
 	}
@@ -196,5 +199,5 @@ func brokenCall(to placement.NodeID, err error) error {
 	case codes.Canceled:
 		return callEnded(to, context.Canceled)
 	}
-	return &store.Error{Op: "call", Kind: store.KindTimeout, Resource: fmt.Sprintf("node %d", to), Err: err}
+	return Failed(to, store.KindTimeout, err)
 }

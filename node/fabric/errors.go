@@ -10,12 +10,28 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-// unreachable is the error of a call that was certainly not executed.
-func unreachable(to placement.NodeID, why string) error {
-	e := &store.Error{
-		Op: "call", Kind: store.KindUnavailable, Resource: fmt.Sprintf("node %d", to),
-		Err: errors.New(why),
-	}
+// noReply is the cause of a call that its target did not answer.
+type noReply struct {
+	error
+	to placement.NodeID
+}
+
+func (e noReply) Unwrap() error { return e.error }
+
+// Failed returns the error of a call that its target did not answer.
+func Failed(to placement.NodeID, kind store.ErrKind, cause error) *store.Error {
+	return &store.Error{Op: "call", Kind: kind, Resource: fmt.Sprintf("node %d", to), Err: noReply{cause, to}}
+}
+
+// SilentNode returns the node that did not answer a call of this process, if that caused err, or 0.
+func SilentNode(err error) placement.NodeID {
+	cause, _ := errors.AsType[noReply](err)
+	return cause.to
+}
+
+// Unreachable is the error of a call that was certainly not executed.
+func Unreachable(to placement.NodeID, why string) error {
+	e := Failed(to, store.KindUnavailable, errors.New(why))
 	if strings.Contains(why, refused) { // gRPC gives the cause as text only
 		e.Reason = store.ReasonRefused
 	}
@@ -27,9 +43,7 @@ var refused = syscall.ECONNREFUSED.Error()
 
 // callEnded is the error of a call whose outcome is unknown.
 func callEnded(to placement.NodeID, err error) error {
-	return &store.Error{
-		Op: "call", Kind: store.KindOf(err), Resource: fmt.Sprintf("node %d", to), Err: err,
-	}
+	return Failed(to, store.KindOf(err), err)
 }
 
 // NotServed reports whether a call reached a node that lacks its method.
@@ -37,10 +51,10 @@ func NotServed(err error) bool {
 	return store.Is(err, store.KindUnavailable) && strings.Contains(err.Error(), "is not served there")
 }
 
-// noHandler is the error of a call that a node does not serve, mostly because it
+// NoHandler is the error of a call that a node does not serve, mostly because it
 // is still starting: it was certainly not executed, and another node, or this
 // one a little later, may.
-func noHandler(to placement.NodeID, m Method) error {
+func NoHandler(to placement.NodeID, m Method) error {
 	return &store.Error{
 		Op: "call", Kind: store.KindUnavailable, Resource: fmt.Sprintf("node %d", to),
 		Err:  fmt.Errorf("method %#x is not served there", uint16(m)),

@@ -10,6 +10,12 @@ import (
 // Method numbers a call on the wire. The services in proto/ assign the numbers.
 type Method uint16
 
+// Control reports whether a method is one of Raft or of membership, which never waits behind bulk data.
+func (m Method) Control() bool { return m < 0x0300 }
+
+// probes reports whether a method tests a link.
+func (m Method) probes() bool { return m>>8 == 9 }
+
 // Peer is the caller of a call, as authenticated by its certificate.
 type Peer struct {
 	Node placement.NodeID

@@ -146,7 +146,7 @@ func (f *GRPC) Call(ctx context.Context, to placement.NodeID, m Method, req *Mes
 	p := f.peers[to]
 	f.mu.RUnlock()
 	if p == nil {
-		return nil, unreachable(to, "its address is not known yet")
+		return nil, Unreachable(to, "its address is not known yet")
 	}
 	return p.call(ctx, to, m, req)
 }
@@ -165,7 +165,7 @@ func invoke(ctx context.Context, conn *grpc.ClientConn, to placement.NodeID, m M
 	case ctx.Err() != nil:
 		return nil, callEnded(to, ctx.Err())
 	default: // there was no connection to send it on
-		return nil, unreachable(to, err.Error())
+		return nil, Unreachable(to, err.Error())
 	}
 	cancel()
 	awaitFreed(freed, at)
@@ -229,10 +229,10 @@ func (f *GRPC) serve(ctx context.Context, from Peer, m Method, req *Message) (*M
 	h, closed := f.handlers[m], f.closed
 	f.mu.RUnlock()
 	if closed {
-		return nil, unreachable(f.self, "this node is stopped")
+		return nil, Unreachable(f.self, "this node is stopped")
 	}
 	if h == nil {
-		return nil, noHandler(f.self, m)
+		return nil, NoHandler(f.self, m)
 	}
 	return h(ctx, from, req)
 }

@@ -120,14 +120,14 @@ func (f *Inproc) Close() {
 // Call runs the handler of the node to.
 func (f *Inproc) Call(ctx context.Context, to placement.NodeID, m Method, req *Message) (*Message, error) {
 	if f.isClosed() {
-		return nil, unreachable(to, "this node is stopped")
+		return nil, Unreachable(to, "this node is stopped")
 	}
 	if to != f.self {
 		calls.Add(1)
 	}
 	peer, fault := f.net.route(f, to, m)
 	if peer == nil {
-		return nil, unreachable(to, refused)
+		return nil, Unreachable(to, refused)
 	}
 	if err := retry.Sleep(ctx, fault.Delay); err != nil {
 		return nil, callEnded(to, err)
@@ -169,11 +169,11 @@ func (f *Inproc) serve(ctx context.Context, from Peer, m Method, req *Message) (
 	}
 	f.mu.RUnlock()
 	if closed {
-		return nil, unreachable(f.self, refused)
+		return nil, Unreachable(f.self, refused)
 	}
 	defer f.running.Done()
 	if h == nil {
-		return nil, noHandler(f.self, m)
+		return nil, NoHandler(f.self, m)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

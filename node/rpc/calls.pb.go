@@ -502,6 +502,11 @@ var (
 		Number: 0x0109, name: "Raft.Vacancy", plainStream: false,
 		request: frameCodec, reply: frameCodec,
 	}
+	// RaftFitness fails unless the replica could take over from a leader whose work is held up.
+	RaftFitness = &Method[*fabric.Message, *fabric.Message]{
+		Number: 0x0110, name: "Raft.Fitness", plainStream: false,
+		request: frameCodec, reply: frameCodec,
+	}
 	// RaftHash returns the hash of a replica's rows at an index, or its progress towards it.
 	RaftHash = &Method[*fabric.Message, *fabric.Message]{
 		Number: 0x0121, name: "Raft.Hash", plainStream: false,
@@ -525,6 +530,32 @@ var (
 	// RaftForwardComparison asks the leader for a comparison at an index or later.
 	RaftForwardComparison = &Method[*fabric.Message, *fabric.Message]{
 		Number: 0x0125, name: "Raft.ForwardComparison", plainStream: false,
+		request: frameCodec, reply: frameCodec,
+	}
+)
+
+// Route is described in package node/route.
+var (
+	// RoutePing shows that small packets pass.
+	RoutePing = &Method[*pb.Empty, *pb.Empty]{
+		Number: 0x0241, name: "Route.Ping", plainStream: false,
+		request: emptyCodec, reply: emptyCodec,
+	}
+	// RouteProbe shows that large packets pass both ways: the request and the reply each fill several.
+	RouteProbe = &Method[[]byte, []byte]{
+		Number: 0x0901, name: "Route.Probe", plainStream: false,
+		request: bytesCodec, reply: bytesCodec,
+	}
+	// RouteRelay carries another call to a peer that passes it on, and from there to its target. The
+	// head is u32 origin | u32 target | u16 method | the call's head. That of the reply is
+	// 0 | the reply's head, or 1 | the call's error.
+	RouteRelay = &Method[*fabric.Message, *fabric.Message]{
+		Number: 0x0710, name: "Route.Relay", plainStream: false,
+		request: frameCodec, reply: frameCodec,
+	}
+	// RouteRelayControl is Relay for the calls of Raft and of membership, which must not wait behind shards.
+	RouteRelayControl = &Method[*fabric.Message, *fabric.Message]{
+		Number: 0x0242, name: "Route.RelayControl", plainStream: false,
 		request: frameCodec, reply: frameCodec,
 	}
 )

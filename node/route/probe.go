@@ -1,0 +1,150 @@
+package route
+
+import (
+	"context"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
+	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
+)
+
+const (
+	// probeEvery separates two probes of working links, and two checks of one link.
+	probeEvery = time.Second
+	// A probe has four times as long as a ping, so that a slow link or peer fails both.
+	probeTimeout = 2 * time.Second
+	pingTimeout  = probeTimeout / 4
+	// relaysTried is how many peers one check tries as a way around a link.
+	relaysTried = 3
+)
+
+// probePayload is larger than a jumbo frame.
+var probePayload = make([]byte, 16<<10)
+
+// Run probes the links until ctx ends.
+func (r *Router) Run(ctx context.Context) {
+	var checks sync.WaitGroup
+	defer checks.Wait()
+	tick := time.NewTicker(probeEvery)
+	defer tick.Stop()
+	for turn := int(r.Self()); ; {
+		ticked := false
+		select {
+		case <-ctx.Done():
+			return
+		case <-r.doubts:
+		case <-tick.C:
+			turn++
+			ticked = true
+		}
+		peers := r.peers()
+		for i, peer := range peers {
+			l := r.link(peer)
+			due := ticked && i == turn%len(peers) || l.doubtful.Load()
+			if due && !l.checking.Swap(true) {
+				checks.Go(func() { r.watch(ctx, peer, l) })
+			}
+		}
+	}
+}
+
+// watch checks a link until calls can take it, or nothing can be done about it.
+func (r *Router) watch(ctx context.Context, peer placement.NodeID, l *link) {
+	defer l.checking.Store(false)
+	for !r.removed(peer) {
+		began := time.Now()
+		doubted := l.doubtful.Swap(false)
+		fault := r.check(ctx, peer, l.fault.Load())
+		l.fault.Store(fault)
+		if fault == nil && !doubted {
+			return
+		}
+		if retry.Sleep(ctx, probeEvery-time.Since(began)) != nil || fault == nil {
+			return
+		}
+	}
+}
+
+// check returns what is wrong with a link, given what was. It takes two failed probes to make a fault.
+func (r *Router) check(ctx context.Context, peer placement.NodeID, was *Fault) *Fault {
+	err := r.probe(ctx, peer)
+	if passed(err) {
+		return nil
+	}
+	fault := Fault{Peer: peer, Since: time.Now()}
+	if was != nil {
+		fault = *was
+	}
+	fault.Via = r.findRelay(ctx, peer, fault.Via)
+	fault.SmallPass = (store.Is(err, store.KindTimeout) || fault.SmallPass) && r.ping(ctx, peer)
+	// A lost ping does not open a link: a large packet may have jammed the connection that it took.
+	staysClosed := was != nil && was.Via == 0 && store.ReasonOf(err) != store.ReasonRefused
+	if fault.Via == 0 && !fault.SmallPass && !staysClosed {
+		return nil
+	}
+	if fault.is(was) {
+		return &fault
+	}
+	// The peer may have started, or this process may have been paused, since the first probe.
+	if passed(r.probe(ctx, peer)) {
+		return nil
+	}
+	return &fault
+}
+
+// is reports whether calls are treated as under another fault, which may be nil.
+func (f *Fault) is(other *Fault) bool { return other != nil && (f.Via == 0) == (other.Via == 0) }
+
+// passed reports whether a probe got a reply. A peer of release 0.3.0 replies with an error.
+func passed(err error) bool { return err == nil || fabric.NotServed(err) }
+
+func (r *Router) probe(ctx context.Context, peer placement.NodeID) error {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	_, err := rpc.RouteProbe.Call(ctx, r.Fabric, peer, probePayload)
+	return err
+}
+
+func (r *Router) ping(ctx context.Context, peer placement.NodeID) bool {
+	ctx, cancel := context.WithTimeout(ctx, pingTimeout)
+	defer cancel()
+	_, err := rpc.RoutePing.Call(ctx, r.Fabric, peer, nil)
+	return passed(err)
+}
+
+// findRelay returns a peer through which a probe reaches the target, or 0. It keeps the current one if it can.
+func (r *Router) findRelay(ctx context.Context, target, current placement.NodeID) placement.NodeID {
+	usable := slices.DeleteFunc(r.peers(), func(p placement.NodeID) bool { return p == target || r.link(p).fault.Load() != nil })
+	if slices.Contains(usable, current) && r.firstToRelay(ctx, target, current) != 0 {
+		return current
+	}
+	usable = slices.DeleteFunc(usable, func(p placement.NodeID) bool { return p == current })
+	rand.Shuffle(len(usable), func(i, j int) { usable[i], usable[j] = usable[j], usable[i] })
+	return r.firstToRelay(ctx, target, usable[:min(len(usable), relaysTried)]...)
+}
+
+// firstToRelay sends a probe through each of the peers, and returns the one that replies first, or 0.
+func (r *Router) firstToRelay(ctx context.Context, target placement.NodeID, peers ...placement.NodeID) (first placement.NodeID) {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	var once sync.Once
+	var probes sync.WaitGroup
+	for _, via := range peers {
+		probes.Go(func() {
+			reply, err := r.callVia(ctx, via, target, rpc.RouteProbe.Number, &fabric.Message{Head: probePayload})
+			if err == nil {
+				reply.Release()
+				once.Do(func() { first = via })
+				cancel()
+			}
+		})
+	}
+	probes.Wait()
+	return first
+}
