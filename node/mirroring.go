@@ -18,7 +18,6 @@ import (
 	"github.com/cairn-storage/cairn/internal/diskfs"
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/data/disk"
-	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/node/mirror"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/node/root"
@@ -324,7 +323,7 @@ func (m *metaMirror) follow(w *mirrorWatch) error {
 	}
 	m.cannotMove.Store(at != "" && m.isLeaving(at) && !m.shouldMove(at, disks))
 	if at != "" && now.After(w.attemptAt) && m.shouldMove(at, disks) {
-		m.fs.Explain(errors.New(health.MirrorMovesFrom + at))
+		m.fs.Explain(mirrorMove{at})
 		m.fs.End()
 	}
 	at, _ = m.fs.Disk()
@@ -362,16 +361,32 @@ func (w *mirrorWatch) repeatAfter(err error) error {
 	return err
 }
 
+// mirrorMove is the state of a mirror that has yet to leave a disk.
+type mirrorMove struct{ from string }
+
+func (m mirrorMove) Error() string { return "the mirror is moving from " + m.from }
+
+// problem returns what has failed or has yet to move, or nil.
+func (m *metaMirror) problem() error {
+	if m.fs == nil {
+		return nil
+	}
+	at, err := m.fs.Disk()
+	if err == nil && at != "" && m.isLeaving(at) && !m.cannotMove.Load() {
+		return mirrorMove{at}
+	}
+	return err
+}
+
 // state returns whether the metadata is mirrored, and what has failed or has yet to move.
 func (m *metaMirror) state() (mirrored bool, problem string) {
 	if m.fs == nil {
 		return false, ""
 	}
 	at, err := m.fs.Disk()
-	if err != nil {
-		problem = err.Error()
-	} else if at != "" && m.isLeaving(at) && !m.cannotMove.Load() {
-		problem = health.MirrorMovesFrom + at
+	why := m.problem()
+	if why != nil {
+		problem = why.Error()
 	}
 	return at != "" && err == nil, problem
 }
@@ -381,6 +396,8 @@ func (m *metaMirror) report(r *pb.ReportReply) {
 	if err := m.missingMirrorDisk(); err != nil && m.isReady() {
 		r.CollectionHeld = err.Error()
 	}
+	move, _ := errors.AsType[mirrorMove](m.problem())
+	r.MirrorLeaves = move.from
 	r.MetaDrive = m.dirDrive
 	r.UnrecordedDrains = m.unrecordedDrains()
 }

@@ -175,7 +175,7 @@ func TestMirrorLeavesAHungDisk(t *testing.T) {
 
 	require.Eventually(t, func() bool {
 		stalls := n.disks.writeProbes.Load().stalls()
-		return len(stalls) > 0 && stalls[0].Error == health.WaitsForMirror+before
+		return len(stalls) > 0 && stalls[0].Mirror == before
 	}, time.Minute, 20*time.Millisecond)
 	require.NoError(t, <-amended)
 	require.Eventually(t, func() bool {

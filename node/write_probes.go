@@ -12,7 +12,6 @@ import (
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/data/disk"
-	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/node/mirror"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/node/writeprobe"
@@ -101,7 +100,7 @@ func (p *writeProbes) mirrorStall() *pb.StallReport {
 	if stalled == 0 {
 		return nil
 	}
-	return &pb.StallReport{ForMs: stalled.Milliseconds(), Error: health.WaitsForMirror + path}
+	return &pb.StallReport{ForMs: stalled.Milliseconds(), Mirror: path}
 }
 
 // stalls returns the disks that complete no writes. It waits for no I/O.

@@ -43,7 +43,8 @@ type ReportReply struct {
 	Orphans           *JobReport             `protobuf:"bytes,14,opt,name=orphans,proto3" json:"orphans,omitempty"`                                                                                                                         // in placement groups; absent until the node is ready
 	ClusterMs         int64                  `protobuf:"varint,20,opt,name=cluster_ms,json=clusterMs,proto3" json:"cluster_ms,omitempty"`                                                                                                   // its cluster time when it answered
 	MetaMirrored      bool                   `protobuf:"varint,31,opt,name=meta_mirrored,json=metaMirrored,proto3" json:"meta_mirrored,omitempty"`                                                                                          // a data disk has a mirror of its metadata
-	MirrorProblem     string                 `protobuf:"bytes,32,opt,name=mirror_problem,json=mirrorProblem,proto3" json:"mirror_problem,omitempty"`                                                                                        // why none has
+	MirrorProblem     string                 `protobuf:"bytes,32,opt,name=mirror_problem,json=mirrorProblem,proto3" json:"mirror_problem,omitempty"`                                                                                        // why none has, for people
+	MirrorLeaves      string                 `protobuf:"bytes,123,opt,name=mirror_leaves,json=mirrorLeaves,proto3" json:"mirror_leaves,omitempty"`                                                                                          // the draining disk from which the mirror has yet to move
 	CollectionHeld    string                 `protobuf:"bytes,35,opt,name=collection_held,json=collectionHeld,proto3" json:"collection_held,omitempty"`                                                                                     // why it collects no orphans
 	UnrecordedDrains  []uint32               `protobuf:"varint,36,rep,packed,name=unrecorded_drains,json=unrecordedDrains,proto3" json:"unrecorded_drains,omitempty"`                                                                       // drained disks that a sole voter still needs to start
 	MetaDrive         uint64                 `protobuf:"fixed64,37,opt,name=meta_drive,json=metaDrive,proto3" json:"meta_drive,omitempty"`                                                                                                  // see DiskBeat.drive
@@ -59,6 +60,9 @@ type ReportReply struct {
 	RootKeys          *RootKeyReport         `protobuf:"bytes,51,opt,name=root_keys,json=rootKeys,proto3" json:"root_keys,omitempty"`                                                                                                    // absent until the services start
 	Listeners         []*ListenerReport      `protobuf:"bytes,90,rep,name=listeners,proto3" json:"listeners,omitempty"`                                                                                                                  // absent until the services start
 	OffsiteTarget     string                 `protobuf:"bytes,56,opt,name=offsite_target,json=offsiteTarget,proto3" json:"offsite_target,omitempty"`
+	Links             []*LinkReport          `protobuf:"bytes,120,rep,name=links,proto3" json:"links,omitempty"`        // that it bypasses or has closed
+	Requests          []*RequestReport       `protobuf:"bytes,121,rep,name=requests,proto3" json:"requests,omitempty"`  // of its clients, that have lately failed or hang
+	Bypassed          bool                   `protobuf:"varint,122,opt,name=bypassed,proto3" json:"bypassed,omitempty"` // it asks load balancers to pass it over
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -212,6 +216,13 @@ func (x *ReportReply) GetMirrorProblem() string {
 	return ""
 }
 
+func (x *ReportReply) GetMirrorLeaves() string {
+	if x != nil {
+		return x.MirrorLeaves
+	}
+	return ""
+}
+
 func (x *ReportReply) GetCollectionHeld() string {
 	if x != nil {
 		return x.CollectionHeld
@@ -317,6 +328,197 @@ func (x *ReportReply) GetOffsiteTarget() string {
 	return ""
 }
 
+func (x *ReportReply) GetLinks() []*LinkReport {
+	if x != nil {
+		return x.Links
+	}
+	return nil
+}
+
+func (x *ReportReply) GetRequests() []*RequestReport {
+	if x != nil {
+		return x.Requests
+	}
+	return nil
+}
+
+func (x *ReportReply) GetBypassed() bool {
+	if x != nil {
+		return x.Bypassed
+	}
+	return false
+}
+
+// LinkReport is a link to a peer that fails its probes; see package node/route.
+type LinkReport struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Peer          uint32                 `protobuf:"varint,1,opt,name=peer,proto3" json:"peer,omitempty"`
+	Via           uint32                 `protobuf:"varint,2,opt,name=via,proto3" json:"via,omitempty"`                              // the node that passes the calls on; 0: there is none
+	SmallPass     bool                   `protobuf:"varint,3,opt,name=small_pass,json=smallPass,proto3" json:"small_pass,omitempty"` // only large packets are lost
+	ForMs         int64                  `protobuf:"varint,4,opt,name=for_ms,json=forMs,proto3" json:"for_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LinkReport) Reset() {
+	*x = LinkReport{}
+	mi := &file_health_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LinkReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LinkReport) ProtoMessage() {}
+
+func (x *LinkReport) ProtoReflect() protoreflect.Message {
+	mi := &file_health_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LinkReport.ProtoReflect.Descriptor instead.
+func (*LinkReport) Descriptor() ([]byte, []int) {
+	return file_health_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *LinkReport) GetPeer() uint32 {
+	if x != nil {
+		return x.Peer
+	}
+	return 0
+}
+
+func (x *LinkReport) GetVia() uint32 {
+	if x != nil {
+		return x.Via
+	}
+	return 0
+}
+
+func (x *LinkReport) GetSmallPass() bool {
+	if x != nil {
+		return x.SmallPass
+	}
+	return false
+}
+
+func (x *LinkReport) GetForMs() int64 {
+	if x != nil {
+		return x.ForMs
+	}
+	return 0
+}
+
+// RequestReport is a served.Trouble.
+type RequestReport struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          uint32                 `protobuf:"varint,1,opt,name=kind,proto3" json:"kind,omitempty"` // store.Kind
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`  // of the bucket, volume or filesystem; may be empty
+	Write         bool                   `protobuf:"varint,3,opt,name=write,proto3" json:"write,omitempty"`
+	Failed        uint64                 `protobuf:"varint,4,opt,name=failed,proto3" json:"failed,omitempty"`
+	Hung          uint64                 `protobuf:"varint,5,opt,name=hung,proto3" json:"hung,omitempty"`
+	ForMs         int64                  `protobuf:"varint,6,opt,name=for_ms,json=forMs,proto3" json:"for_ms,omitempty"`
+	UnbrokenMs    int64                  `protobuf:"varint,7,opt,name=unbroken_ms,json=unbrokenMs,proto3" json:"unbroken_ms,omitempty"` // for so long none has succeeded
+	Cause         uint32                 `protobuf:"varint,8,opt,name=cause,proto3" json:"cause,omitempty"`                             // store.ErrKind of the last failure
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RequestReport) Reset() {
+	*x = RequestReport{}
+	mi := &file_health_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RequestReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RequestReport) ProtoMessage() {}
+
+func (x *RequestReport) ProtoReflect() protoreflect.Message {
+	mi := &file_health_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RequestReport.ProtoReflect.Descriptor instead.
+func (*RequestReport) Descriptor() ([]byte, []int) {
+	return file_health_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *RequestReport) GetKind() uint32 {
+	if x != nil {
+		return x.Kind
+	}
+	return 0
+}
+
+func (x *RequestReport) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *RequestReport) GetWrite() bool {
+	if x != nil {
+		return x.Write
+	}
+	return false
+}
+
+func (x *RequestReport) GetFailed() uint64 {
+	if x != nil {
+		return x.Failed
+	}
+	return 0
+}
+
+func (x *RequestReport) GetHung() uint64 {
+	if x != nil {
+		return x.Hung
+	}
+	return 0
+}
+
+func (x *RequestReport) GetForMs() int64 {
+	if x != nil {
+		return x.ForMs
+	}
+	return 0
+}
+
+func (x *RequestReport) GetUnbrokenMs() int64 {
+	if x != nil {
+		return x.UnbrokenMs
+	}
+	return 0
+}
+
+func (x *RequestReport) GetCause() uint32 {
+	if x != nil {
+		return x.Cause
+	}
+	return 0
+}
+
 // ListenerReport describes an open listener.
 type ListenerReport struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -331,7 +533,7 @@ type ListenerReport struct {
 
 func (x *ListenerReport) Reset() {
 	*x = ListenerReport{}
-	mi := &file_health_proto_msgTypes[1]
+	mi := &file_health_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -343,7 +545,7 @@ func (x *ListenerReport) String() string {
 func (*ListenerReport) ProtoMessage() {}
 
 func (x *ListenerReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[1]
+	mi := &file_health_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -356,7 +558,7 @@ func (x *ListenerReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListenerReport.ProtoReflect.Descriptor instead.
 func (*ListenerReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{1}
+	return file_health_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ListenerReport) GetName() string {
@@ -405,7 +607,7 @@ type RootKeyReport struct {
 
 func (x *RootKeyReport) Reset() {
 	*x = RootKeyReport{}
-	mi := &file_health_proto_msgTypes[2]
+	mi := &file_health_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -417,7 +619,7 @@ func (x *RootKeyReport) String() string {
 func (*RootKeyReport) ProtoMessage() {}
 
 func (x *RootKeyReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[2]
+	mi := &file_health_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -430,7 +632,7 @@ func (x *RootKeyReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RootKeyReport.ProtoReflect.Descriptor instead.
 func (*RootKeyReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{2}
+	return file_health_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *RootKeyReport) GetKeys() []*RootKeyState {
@@ -460,7 +662,7 @@ type RootKeyState struct {
 
 func (x *RootKeyState) Reset() {
 	*x = RootKeyState{}
-	mi := &file_health_proto_msgTypes[3]
+	mi := &file_health_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -472,7 +674,7 @@ func (x *RootKeyState) String() string {
 func (*RootKeyState) ProtoMessage() {}
 
 func (x *RootKeyState) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[3]
+	mi := &file_health_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -485,7 +687,7 @@ func (x *RootKeyState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RootKeyState.ProtoReflect.Descriptor instead.
 func (*RootKeyState) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{3}
+	return file_health_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *RootKeyState) GetName() string {
@@ -548,7 +750,7 @@ type ReplicaReport struct {
 
 func (x *ReplicaReport) Reset() {
 	*x = ReplicaReport{}
-	mi := &file_health_proto_msgTypes[4]
+	mi := &file_health_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -560,7 +762,7 @@ func (x *ReplicaReport) String() string {
 func (*ReplicaReport) ProtoMessage() {}
 
 func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[4]
+	mi := &file_health_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -573,7 +775,7 @@ func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaReport.ProtoReflect.Descriptor instead.
 func (*ReplicaReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{4}
+	return file_health_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ReplicaReport) GetGroup() uint32 {
@@ -693,14 +895,15 @@ type StallReport struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Disk          uint32                 `protobuf:"varint,1,opt,name=disk,proto3" json:"disk,omitempty"` // 0: the metadata disk
 	ForMs         int64                  `protobuf:"varint,2,opt,name=for_ms,json=forMs,proto3" json:"for_ms,omitempty"`
-	Error         string                 `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"` // empty if the write has not returned
+	Error         string                 `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`   // empty if the write has not returned
+	Mirror        string                 `protobuf:"bytes,4,opt,name=mirror,proto3" json:"mirror,omitempty"` // the disk with the mirror, if the metadata disk waits for that
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StallReport) Reset() {
 	*x = StallReport{}
-	mi := &file_health_proto_msgTypes[5]
+	mi := &file_health_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -712,7 +915,7 @@ func (x *StallReport) String() string {
 func (*StallReport) ProtoMessage() {}
 
 func (x *StallReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[5]
+	mi := &file_health_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -725,7 +928,7 @@ func (x *StallReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StallReport.ProtoReflect.Descriptor instead.
 func (*StallReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{5}
+	return file_health_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *StallReport) GetDisk() uint32 {
@@ -749,6 +952,13 @@ func (x *StallReport) GetError() string {
 	return ""
 }
 
+func (x *StallReport) GetMirror() string {
+	if x != nil {
+		return x.Mirror
+	}
+	return ""
+}
+
 // JournalReplicas are the disks of a segment of a volume's journal.
 type JournalReplicas struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -759,7 +969,7 @@ type JournalReplicas struct {
 
 func (x *JournalReplicas) Reset() {
 	*x = JournalReplicas{}
-	mi := &file_health_proto_msgTypes[6]
+	mi := &file_health_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -771,7 +981,7 @@ func (x *JournalReplicas) String() string {
 func (*JournalReplicas) ProtoMessage() {}
 
 func (x *JournalReplicas) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[6]
+	mi := &file_health_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -784,7 +994,7 @@ func (x *JournalReplicas) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalReplicas.ProtoReflect.Descriptor instead.
 func (*JournalReplicas) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{6}
+	return file_health_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *JournalReplicas) GetDisks() []uint32 {
@@ -806,7 +1016,7 @@ type VolumesReport struct {
 
 func (x *VolumesReport) Reset() {
 	*x = VolumesReport{}
-	mi := &file_health_proto_msgTypes[7]
+	mi := &file_health_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -818,7 +1028,7 @@ func (x *VolumesReport) String() string {
 func (*VolumesReport) ProtoMessage() {}
 
 func (x *VolumesReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[7]
+	mi := &file_health_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -831,7 +1041,7 @@ func (x *VolumesReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VolumesReport.ProtoReflect.Descriptor instead.
 func (*VolumesReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{7}
+	return file_health_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *VolumesReport) GetProcess() string {
@@ -866,7 +1076,7 @@ type BacklogReport struct {
 
 func (x *BacklogReport) Reset() {
 	*x = BacklogReport{}
-	mi := &file_health_proto_msgTypes[8]
+	mi := &file_health_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -878,7 +1088,7 @@ func (x *BacklogReport) String() string {
 func (*BacklogReport) ProtoMessage() {}
 
 func (x *BacklogReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[8]
+	mi := &file_health_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -891,7 +1101,7 @@ func (x *BacklogReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BacklogReport.ProtoReflect.Descriptor instead.
 func (*BacklogReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{8}
+	return file_health_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *BacklogReport) GetMissing() []*MissingShards {
@@ -921,7 +1131,7 @@ type MissingShards struct {
 
 func (x *MissingShards) Reset() {
 	*x = MissingShards{}
-	mi := &file_health_proto_msgTypes[9]
+	mi := &file_health_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -933,7 +1143,7 @@ func (x *MissingShards) String() string {
 func (*MissingShards) ProtoMessage() {}
 
 func (x *MissingShards) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[9]
+	mi := &file_health_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -946,7 +1156,7 @@ func (x *MissingShards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissingShards.ProtoReflect.Descriptor instead.
 func (*MissingShards) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{9}
+	return file_health_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *MissingShards) GetPg() uint32 {
@@ -999,7 +1209,7 @@ type OwedReport struct {
 
 func (x *OwedReport) Reset() {
 	*x = OwedReport{}
-	mi := &file_health_proto_msgTypes[10]
+	mi := &file_health_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1011,7 +1221,7 @@ func (x *OwedReport) String() string {
 func (*OwedReport) ProtoMessage() {}
 
 func (x *OwedReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[10]
+	mi := &file_health_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1024,7 +1234,7 @@ func (x *OwedReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwedReport.ProtoReflect.Descriptor instead.
 func (*OwedReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{10}
+	return file_health_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *OwedReport) GetDebtsByLeft() map[uint32]uint64 {
@@ -1136,7 +1346,7 @@ type FillReport struct {
 
 func (x *FillReport) Reset() {
 	*x = FillReport{}
-	mi := &file_health_proto_msgTypes[11]
+	mi := &file_health_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1148,7 +1358,7 @@ func (x *FillReport) String() string {
 func (*FillReport) ProtoMessage() {}
 
 func (x *FillReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[11]
+	mi := &file_health_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1161,7 +1371,7 @@ func (x *FillReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FillReport.ProtoReflect.Descriptor instead.
 func (*FillReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{11}
+	return file_health_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *FillReport) GetPg() uint32 {
@@ -1233,7 +1443,7 @@ type PaceReport struct {
 
 func (x *PaceReport) Reset() {
 	*x = PaceReport{}
-	mi := &file_health_proto_msgTypes[12]
+	mi := &file_health_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1245,7 +1455,7 @@ func (x *PaceReport) String() string {
 func (*PaceReport) ProtoMessage() {}
 
 func (x *PaceReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[12]
+	mi := &file_health_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1258,7 +1468,7 @@ func (x *PaceReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaceReport.ProtoReflect.Descriptor instead.
 func (*PaceReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{12}
+	return file_health_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PaceReport) GetRecentBytes() float64 {
@@ -1314,7 +1524,7 @@ type DiskReport struct {
 
 func (x *DiskReport) Reset() {
 	*x = DiskReport{}
-	mi := &file_health_proto_msgTypes[13]
+	mi := &file_health_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1326,7 +1536,7 @@ func (x *DiskReport) String() string {
 func (*DiskReport) ProtoMessage() {}
 
 func (x *DiskReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[13]
+	mi := &file_health_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1339,7 +1549,7 @@ func (x *DiskReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskReport.ProtoReflect.Descriptor instead.
 func (*DiskReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{13}
+	return file_health_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *DiskReport) GetDisk() uint32 {
@@ -1477,7 +1687,7 @@ type HostReport struct {
 
 func (x *HostReport) Reset() {
 	*x = HostReport{}
-	mi := &file_health_proto_msgTypes[14]
+	mi := &file_health_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1489,7 +1699,7 @@ func (x *HostReport) String() string {
 func (*HostReport) ProtoMessage() {}
 
 func (x *HostReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[14]
+	mi := &file_health_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1502,7 +1712,7 @@ func (x *HostReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostReport.ProtoReflect.Descriptor instead.
 func (*HostReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{14}
+	return file_health_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *HostReport) GetHost() string {
@@ -1570,7 +1780,7 @@ type ProcessReport struct {
 
 func (x *ProcessReport) Reset() {
 	*x = ProcessReport{}
-	mi := &file_health_proto_msgTypes[15]
+	mi := &file_health_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1582,7 +1792,7 @@ func (x *ProcessReport) String() string {
 func (*ProcessReport) ProtoMessage() {}
 
 func (x *ProcessReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[15]
+	mi := &file_health_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1595,7 +1805,7 @@ func (x *ProcessReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessReport.ProtoReflect.Descriptor instead.
 func (*ProcessReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{15}
+	return file_health_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ProcessReport) GetPid() uint32 {
@@ -1645,7 +1855,7 @@ var File_health_proto protoreflect.FileDescriptor
 const file_health_proto_rawDesc = "" +
 	"\n" +
 	"\fhealth.proto\x12\x05cairn\x1a\n" +
-	"call.proto\x1a\tjob.proto\x1a\vscrub.proto\"\xf0\v\n" +
+	"call.proto\x1a\tjob.proto\x1a\vscrub.proto\"\x8c\r\n" +
 	"\vReportReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x14\n" +
 	"\x05build\x18\x02 \x01(\tR\x05build\x12\x19\n" +
@@ -1667,7 +1877,8 @@ const file_health_proto_rawDesc = "" +
 	"\n" +
 	"cluster_ms\x18\x14 \x01(\x03R\tclusterMs\x12#\n" +
 	"\rmeta_mirrored\x18\x1f \x01(\bR\fmetaMirrored\x12%\n" +
-	"\x0emirror_problem\x18  \x01(\tR\rmirrorProblem\x12'\n" +
+	"\x0emirror_problem\x18  \x01(\tR\rmirrorProblem\x12#\n" +
+	"\rmirror_leaves\x18{ \x01(\tR\fmirrorLeaves\x12'\n" +
 	"\x0fcollection_held\x18# \x01(\tR\x0ecollectionHeld\x12+\n" +
 	"\x11unrecorded_drains\x18$ \x03(\rR\x10unrecordedDrains\x12\x1d\n" +
 	"\n" +
@@ -1684,13 +1895,33 @@ const file_health_proto_rawDesc = "" +
 	"split_from\x18< \x03(\rR\tsplitFrom\x121\n" +
 	"\troot_keys\x183 \x01(\v2\x14.cairn.RootKeyReportR\brootKeys\x123\n" +
 	"\tlisteners\x18Z \x03(\v2\x15.cairn.ListenerReportR\tlisteners\x12%\n" +
-	"\x0eoffsite_target\x188 \x01(\tR\roffsiteTarget\x1aD\n" +
+	"\x0eoffsite_target\x188 \x01(\tR\roffsiteTarget\x12'\n" +
+	"\x05links\x18x \x03(\v2\x11.cairn.LinkReportR\x05links\x120\n" +
+	"\brequests\x18y \x03(\v2\x14.cairn.RequestReportR\brequests\x12\x1a\n" +
+	"\bbypassed\x18z \x01(\bR\bbypassed\x1aD\n" +
 	"\x16CertificateExpiryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1aC\n" +
 	"\x15CertificateStartEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01J\x04\b\"\x10#\"\x9c\x01\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01J\x04\b\"\x10#\"h\n" +
+	"\n" +
+	"LinkReport\x12\x12\n" +
+	"\x04peer\x18\x01 \x01(\rR\x04peer\x12\x10\n" +
+	"\x03via\x18\x02 \x01(\rR\x03via\x12\x1d\n" +
+	"\n" +
+	"small_pass\x18\x03 \x01(\bR\tsmallPass\x12\x15\n" +
+	"\x06for_ms\x18\x04 \x01(\x03R\x05forMs\"\xc7\x01\n" +
+	"\rRequestReport\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
+	"\x05write\x18\x03 \x01(\bR\x05write\x12\x16\n" +
+	"\x06failed\x18\x04 \x01(\x04R\x06failed\x12\x12\n" +
+	"\x04hung\x18\x05 \x01(\x04R\x04hung\x12\x15\n" +
+	"\x06for_ms\x18\x06 \x01(\x03R\x05forMs\x12\x1f\n" +
+	"\vunbroken_ms\x18\a \x01(\x03R\n" +
+	"unbrokenMs\x12\x14\n" +
+	"\x05cause\x18\b \x01(\rR\x05cause\"\x9c\x01\n" +
 	"\x0eListenerReport\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x10\n" +
@@ -1726,11 +1957,12 @@ const file_health_proto_rawDesc = "" +
 	"leaderless\x18! \x01(\bR\n" +
 	"leaderless\x12\x1e\n" +
 	"\vout_of_room\x18\" \x01(\bR\toutOfRoom\x12\x18\n" +
-	"\astalled\x18# \x01(\bR\astalled\"N\n" +
+	"\astalled\x18# \x01(\bR\astalled\"f\n" +
 	"\vStallReport\x12\x12\n" +
 	"\x04disk\x18\x01 \x01(\rR\x04disk\x12\x15\n" +
 	"\x06for_ms\x18\x02 \x01(\x03R\x05forMs\x12\x14\n" +
-	"\x05error\x18\x03 \x01(\tR\x05error\"'\n" +
+	"\x05error\x18\x03 \x01(\tR\x05error\x12\x16\n" +
+	"\x06mirror\x18\x04 \x01(\tR\x06mirror\"'\n" +
 	"\x0fJournalReplicas\x12\x14\n" +
 	"\x05disks\x18\x01 \x03(\rR\x05disks\"\xda\x01\n" +
 	"\rVolumesReport\x12\x18\n" +
@@ -1857,74 +2089,78 @@ func file_health_proto_rawDescGZIP() []byte {
 	return file_health_proto_rawDescData
 }
 
-var file_health_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
+var file_health_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
 var file_health_proto_goTypes = []any{
 	(*ReportReply)(nil),     // 0: cairn.ReportReply
-	(*ListenerReport)(nil),  // 1: cairn.ListenerReport
-	(*RootKeyReport)(nil),   // 2: cairn.RootKeyReport
-	(*RootKeyState)(nil),    // 3: cairn.RootKeyState
-	(*ReplicaReport)(nil),   // 4: cairn.ReplicaReport
-	(*StallReport)(nil),     // 5: cairn.StallReport
-	(*JournalReplicas)(nil), // 6: cairn.JournalReplicas
-	(*VolumesReport)(nil),   // 7: cairn.VolumesReport
-	(*BacklogReport)(nil),   // 8: cairn.BacklogReport
-	(*MissingShards)(nil),   // 9: cairn.MissingShards
-	(*OwedReport)(nil),      // 10: cairn.OwedReport
-	(*FillReport)(nil),      // 11: cairn.FillReport
-	(*PaceReport)(nil),      // 12: cairn.PaceReport
-	(*DiskReport)(nil),      // 13: cairn.DiskReport
-	(*HostReport)(nil),      // 14: cairn.HostReport
-	(*ProcessReport)(nil),   // 15: cairn.ProcessReport
-	nil,                     // 16: cairn.ReportReply.CertificateExpiryEntry
-	nil,                     // 17: cairn.ReportReply.CertificateStartEntry
-	nil,                     // 18: cairn.VolumesReport.AbandonedEntry
-	nil,                     // 19: cairn.OwedReport.DebtsByLeftEntry
-	nil,                     // 20: cairn.OwedReport.HeldDeletesEntry
-	nil,                     // 21: cairn.OwedReport.DebtsByDiskEntry
-	nil,                     // 22: cairn.DiskReport.DamagedSlotsEntry
-	(*MetaScrubReport)(nil), // 23: cairn.MetaScrubReport
-	(*JobReport)(nil),       // 24: cairn.JobReport
-	(*ScrubReport)(nil),     // 25: cairn.ScrubReport
-	(*Empty)(nil),           // 26: cairn.Empty
+	(*LinkReport)(nil),      // 1: cairn.LinkReport
+	(*RequestReport)(nil),   // 2: cairn.RequestReport
+	(*ListenerReport)(nil),  // 3: cairn.ListenerReport
+	(*RootKeyReport)(nil),   // 4: cairn.RootKeyReport
+	(*RootKeyState)(nil),    // 5: cairn.RootKeyState
+	(*ReplicaReport)(nil),   // 6: cairn.ReplicaReport
+	(*StallReport)(nil),     // 7: cairn.StallReport
+	(*JournalReplicas)(nil), // 8: cairn.JournalReplicas
+	(*VolumesReport)(nil),   // 9: cairn.VolumesReport
+	(*BacklogReport)(nil),   // 10: cairn.BacklogReport
+	(*MissingShards)(nil),   // 11: cairn.MissingShards
+	(*OwedReport)(nil),      // 12: cairn.OwedReport
+	(*FillReport)(nil),      // 13: cairn.FillReport
+	(*PaceReport)(nil),      // 14: cairn.PaceReport
+	(*DiskReport)(nil),      // 15: cairn.DiskReport
+	(*HostReport)(nil),      // 16: cairn.HostReport
+	(*ProcessReport)(nil),   // 17: cairn.ProcessReport
+	nil,                     // 18: cairn.ReportReply.CertificateExpiryEntry
+	nil,                     // 19: cairn.ReportReply.CertificateStartEntry
+	nil,                     // 20: cairn.VolumesReport.AbandonedEntry
+	nil,                     // 21: cairn.OwedReport.DebtsByLeftEntry
+	nil,                     // 22: cairn.OwedReport.HeldDeletesEntry
+	nil,                     // 23: cairn.OwedReport.DebtsByDiskEntry
+	nil,                     // 24: cairn.DiskReport.DamagedSlotsEntry
+	(*MetaScrubReport)(nil), // 25: cairn.MetaScrubReport
+	(*JobReport)(nil),       // 26: cairn.JobReport
+	(*ScrubReport)(nil),     // 27: cairn.ScrubReport
+	(*Empty)(nil),           // 28: cairn.Empty
 }
 var file_health_proto_depIdxs = []int32{
-	4,  // 0: cairn.ReportReply.replicas:type_name -> cairn.ReplicaReport
-	13, // 1: cairn.ReportReply.disks:type_name -> cairn.DiskReport
-	14, // 2: cairn.ReportReply.host:type_name -> cairn.HostReport
-	15, // 3: cairn.ReportReply.process:type_name -> cairn.ProcessReport
-	11, // 4: cairn.ReportReply.fills:type_name -> cairn.FillReport
-	12, // 5: cairn.ReportReply.pace:type_name -> cairn.PaceReport
-	23, // 6: cairn.ReportReply.meta_scrubs:type_name -> cairn.MetaScrubReport
-	24, // 7: cairn.ReportReply.orphans:type_name -> cairn.JobReport
-	16, // 8: cairn.ReportReply.certificate_expiry:type_name -> cairn.ReportReply.CertificateExpiryEntry
-	5,  // 9: cairn.ReportReply.stalls:type_name -> cairn.StallReport
-	6,  // 10: cairn.ReportReply.journals:type_name -> cairn.JournalReplicas
-	6,  // 11: cairn.ReportReply.open_journals:type_name -> cairn.JournalReplicas
-	7,  // 12: cairn.ReportReply.volumes:type_name -> cairn.VolumesReport
-	17, // 13: cairn.ReportReply.certificate_start:type_name -> cairn.ReportReply.CertificateStartEntry
-	2,  // 14: cairn.ReportReply.root_keys:type_name -> cairn.RootKeyReport
-	1,  // 15: cairn.ReportReply.listeners:type_name -> cairn.ListenerReport
-	3,  // 16: cairn.RootKeyReport.keys:type_name -> cairn.RootKeyState
-	10, // 17: cairn.ReplicaReport.owed:type_name -> cairn.OwedReport
-	8,  // 18: cairn.ReplicaReport.backlog:type_name -> cairn.BacklogReport
-	18, // 19: cairn.VolumesReport.abandoned:type_name -> cairn.VolumesReport.AbandonedEntry
-	9,  // 20: cairn.VolumesReport.missing:type_name -> cairn.MissingShards
-	9,  // 21: cairn.BacklogReport.missing:type_name -> cairn.MissingShards
-	19, // 22: cairn.OwedReport.debts_by_left:type_name -> cairn.OwedReport.DebtsByLeftEntry
-	20, // 23: cairn.OwedReport.held_deletes:type_name -> cairn.OwedReport.HeldDeletesEntry
-	24, // 24: cairn.OwedReport.debts:type_name -> cairn.JobReport
-	24, // 25: cairn.OwedReport.deletes:type_name -> cairn.JobReport
-	21, // 26: cairn.OwedReport.debts_by_disk:type_name -> cairn.OwedReport.DebtsByDiskEntry
-	25, // 27: cairn.DiskReport.scrub:type_name -> cairn.ScrubReport
-	24, // 28: cairn.DiskReport.compaction:type_name -> cairn.JobReport
-	22, // 29: cairn.DiskReport.damaged_slots:type_name -> cairn.DiskReport.DamagedSlotsEntry
-	26, // 30: cairn.Health.Report:input_type -> cairn.Empty
-	0,  // 31: cairn.Health.Report:output_type -> cairn.ReportReply
-	31, // [31:32] is the sub-list for method output_type
-	30, // [30:31] is the sub-list for method input_type
-	30, // [30:30] is the sub-list for extension type_name
-	30, // [30:30] is the sub-list for extension extendee
-	0,  // [0:30] is the sub-list for field type_name
+	6,  // 0: cairn.ReportReply.replicas:type_name -> cairn.ReplicaReport
+	15, // 1: cairn.ReportReply.disks:type_name -> cairn.DiskReport
+	16, // 2: cairn.ReportReply.host:type_name -> cairn.HostReport
+	17, // 3: cairn.ReportReply.process:type_name -> cairn.ProcessReport
+	13, // 4: cairn.ReportReply.fills:type_name -> cairn.FillReport
+	14, // 5: cairn.ReportReply.pace:type_name -> cairn.PaceReport
+	25, // 6: cairn.ReportReply.meta_scrubs:type_name -> cairn.MetaScrubReport
+	26, // 7: cairn.ReportReply.orphans:type_name -> cairn.JobReport
+	18, // 8: cairn.ReportReply.certificate_expiry:type_name -> cairn.ReportReply.CertificateExpiryEntry
+	7,  // 9: cairn.ReportReply.stalls:type_name -> cairn.StallReport
+	8,  // 10: cairn.ReportReply.journals:type_name -> cairn.JournalReplicas
+	8,  // 11: cairn.ReportReply.open_journals:type_name -> cairn.JournalReplicas
+	9,  // 12: cairn.ReportReply.volumes:type_name -> cairn.VolumesReport
+	19, // 13: cairn.ReportReply.certificate_start:type_name -> cairn.ReportReply.CertificateStartEntry
+	4,  // 14: cairn.ReportReply.root_keys:type_name -> cairn.RootKeyReport
+	3,  // 15: cairn.ReportReply.listeners:type_name -> cairn.ListenerReport
+	1,  // 16: cairn.ReportReply.links:type_name -> cairn.LinkReport
+	2,  // 17: cairn.ReportReply.requests:type_name -> cairn.RequestReport
+	5,  // 18: cairn.RootKeyReport.keys:type_name -> cairn.RootKeyState
+	12, // 19: cairn.ReplicaReport.owed:type_name -> cairn.OwedReport
+	10, // 20: cairn.ReplicaReport.backlog:type_name -> cairn.BacklogReport
+	20, // 21: cairn.VolumesReport.abandoned:type_name -> cairn.VolumesReport.AbandonedEntry
+	11, // 22: cairn.VolumesReport.missing:type_name -> cairn.MissingShards
+	11, // 23: cairn.BacklogReport.missing:type_name -> cairn.MissingShards
+	21, // 24: cairn.OwedReport.debts_by_left:type_name -> cairn.OwedReport.DebtsByLeftEntry
+	22, // 25: cairn.OwedReport.held_deletes:type_name -> cairn.OwedReport.HeldDeletesEntry
+	26, // 26: cairn.OwedReport.debts:type_name -> cairn.JobReport
+	26, // 27: cairn.OwedReport.deletes:type_name -> cairn.JobReport
+	23, // 28: cairn.OwedReport.debts_by_disk:type_name -> cairn.OwedReport.DebtsByDiskEntry
+	27, // 29: cairn.DiskReport.scrub:type_name -> cairn.ScrubReport
+	26, // 30: cairn.DiskReport.compaction:type_name -> cairn.JobReport
+	24, // 31: cairn.DiskReport.damaged_slots:type_name -> cairn.DiskReport.DamagedSlotsEntry
+	28, // 32: cairn.Health.Report:input_type -> cairn.Empty
+	0,  // 33: cairn.Health.Report:output_type -> cairn.ReportReply
+	33, // [33:34] is the sub-list for method output_type
+	32, // [32:33] is the sub-list for method input_type
+	32, // [32:32] is the sub-list for extension type_name
+	32, // [32:32] is the sub-list for extension extendee
+	0,  // [0:32] is the sub-list for field type_name
 }
 
 func init() { file_health_proto_init() }
@@ -1941,7 +2177,7 @@ func file_health_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_health_proto_rawDesc), len(file_health_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   23,
+			NumMessages:   25,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

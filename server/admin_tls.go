@@ -86,4 +86,5 @@ func (s *Server) report(r *pb.ReportReply) {
 	}
 	s.reportJournals(r)
 	s.reportListeners(r)
+	s.checks.report(r)
 }

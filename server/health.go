@@ -5,8 +5,10 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/served"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/health"
 )
@@ -17,18 +19,25 @@ const surveyLife = 2 * time.Second
 
 // checks implements [gateway.Health].
 type checks struct {
-	nodes func() []*node.Node
+	nodes    func() []*node.Node
+	tally    *served.Tally
+	gate     served.Gate
+	bypassed atomic.Pointer[error]
 
 	mu       sync.Mutex // held during a survey
 	surveyed time.Time
 	status   *health.Status // nil while no node runs
 }
 
-// Ready fails when no node of this process runs, or each one is being drained.
-func (c *checks) Ready() error {
+// Ready fails when no node of this process runs, it cannot serve, or each node is being drained.
+func (c *checks) Ready(evenDrained bool) error {
 	nodes := c.nodes()
 	if len(nodes) == 0 {
 		return ErrNoNode
+	}
+	why := c.bypass()
+	if why != nil || evenDrained {
+		return why
 	}
 	for _, n := range nodes {
 		if !slices.Contains(n.Root().View().Plan().GetNodes(), uint32(n.ID())) {

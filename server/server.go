@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -17,6 +18,7 @@ import (
 	"github.com/cairn-storage/cairn/internal/forwarded"
 	"github.com/cairn-storage/cairn/internal/localuser"
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/internal/served"
 	"github.com/cairn-storage/cairn/node"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/objectapi/sse"
@@ -58,6 +60,7 @@ type Server struct {
 	// In start order; nil if disabled or not started.
 	stopSavingIAM func()
 	stopMigrating func()
+	stopWatching  func()
 	rootKeys      *keyguard.Guard
 	inspector     *inspect.Inspector
 	console       *console.Console
@@ -91,7 +94,7 @@ func Start(ctx context.Context, cfg Config) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{cfg: cfg, node: nodes[0], guard: guard, proxies: proxies, localUsers: localUsers, metrics: prometheus.NewRegistry(), checks: checks{nodes: cfg.Nodes}}
+	s := &Server{cfg: cfg, node: nodes[0], guard: guard, proxies: proxies, localUsers: localUsers, metrics: prometheus.NewRegistry(), checks: checks{nodes: cfg.Nodes, tally: served.NewTally()}}
 	s.certs = map[string]*gateway.Certificate{}
 	key := s.node.ClusterKey()
 	s.iam = iam.New(cfg.Names, key)
@@ -158,8 +161,23 @@ func (s *Server) start(ctx context.Context) error {
 			return err
 		}
 	}
+	s.watchServing()
 	s.node.AddToReport(s.report)
 	return s.emit(Ready)
+}
+
+// watchServing has clients bypass this process while it cannot serve them.
+func (s *Server) watchServing() {
+	s.metrics.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{
+		Name: "cairn_client_failures_total", Help: "Reads and writes of clients, on all interfaces, that failed for the cluster's own reasons.",
+	}, func() float64 { return float64(s.checks.tally.Failures()) }))
+	life, cancel := context.WithCancel(context.Background())
+	var watching sync.WaitGroup
+	watching.Go(func() { s.checks.watchServing(life, s.cfg.Logger) })
+	s.stopWatching = func() {
+		cancel()
+		watching.Wait()
+	}
 }
 
 // migrationWait is how long the start waits for the migration of old data.
@@ -277,6 +295,9 @@ func (s *Server) ReloadCertificates() (int, error) {
 // services. Call it once, while the engine is still running.
 func (s *Server) Close() error {
 	var errs []error
+	if s.stopWatching != nil {
+		s.stopWatching()
+	}
 	if s.offsite != nil {
 		s.offsite.Close()
 	}

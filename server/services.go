@@ -108,7 +108,7 @@ func (s *Server) startVolumes() error {
 		Memory: budgets.Volumes, NBDMemory: budgets.NBD,
 		Host: s.advertisedHost(), Region: set.Region, Zones: s.zones, LocalUsers: s.localUsers,
 		Store: engine.Store(), Journals: engine.Journals(), Peers: engine.Peers(),
-		IAM: s.iam, Keys: s.kms, Key: s.node.SigningKey(), Audit: s.audit,
+		IAM: s.iam, Keys: s.kms, Key: s.node.SigningKey(), Audit: s.audit, Tally: s.checks.tally, Gate: &s.checks.gate,
 		Logger: s.cfg.Logger, Requests: s.cfg.RequestLogger, Registerer: s.metrics,
 	}
 	if set.MaxProvisionedPercent > 0 {
@@ -141,7 +141,7 @@ func (s *Server) startFiles() error {
 		Host: s.advertisedHost(), Zone: set.Zone, Region: set.Region, Day: set.LifecycleDay, Hosts: s.hostsByZone,
 		Store: engine.Store(), Peers: engine.Peers(), Credentials: creds, Proxies: s.proxies,
 		NFS: gateway.NFSConfig{Addr: set.NFS, Fallback: s.cfg.NFSFallback, Proxies: set.NFSProxies, Advertise: set.NFSAdvertise, LocalUsers: s.localUsers},
-		IAM: s.iam, Keys: s.kms, Key: s.node.SigningKey(), Audit: s.audit,
+		IAM: s.iam, Keys: s.kms, Key: s.node.SigningKey(), Audit: s.audit, Tally: s.checks.tally, Gate: &s.checks.gate,
 		Logger: s.cfg.Logger, Requests: s.cfg.RequestLogger, Registerer: s.metrics,
 	}
 	return listenWithFallback(set.Files, s.cfg.FilesFallback, func(addr string) (err error) {
@@ -196,7 +196,7 @@ func (s *Server) startS3() error {
 	cfg := gateway.Config{
 		Limits: s3api.Limits{Requests: budgets.S3Requests, UploadMemory: budgets.Transfers, DownloadMemory: budgets.Transfers, SelectMemory: budgets.Selects},
 		Addr:   set.S3, Cert: cert, Region: set.Region, AnyRegion: set.AnyRegion(), Domains: set.Domains,
-		RejectV2: set.RejectSignatureV2, Proxies: s.proxies, Health: &s.checks, TempDir: set.Dir,
+		RejectV2: set.RejectSignatureV2, Proxies: s.proxies, Health: &s.checks, Tally: s.checks.tally, TempDir: set.Dir,
 		Plain: set.Encryption.Plain(), Classic: set.NewBuckets == "classic", Day: set.LifecycleDay, RestoreTime: set.RestoreTime,
 		Store: s.cfg.Engine.Store(), IAM: s.iam, Keys: s.bucketKeys, Targets: s.targets, Monitor: s.monitor,
 		Audit: s.audit, Ready: s.audit.DeliverBy, Services: maps.Clone(s.volumes.APIs),

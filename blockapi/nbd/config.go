@@ -8,6 +8,8 @@ import (
 	"log/slog"
 	"net"
 	"time"
+
+	"github.com/cairn-storage/cairn/internal/served"
 )
 
 // MaxPayload is the largest READ or WRITE, in bytes. Clients are told, and may
@@ -28,6 +30,9 @@ type Config struct {
 	Logger *slog.Logger
 	// Metrics may be nil.
 	Metrics *Metrics
+	// Tally counts the requests that fail or hang, and Gate ends all connections. Both may be nil.
+	Tally *served.Tally
+	Gate  *served.Gate
 }
 
 // TLS is a server's policy about encryption.

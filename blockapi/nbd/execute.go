@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/cairn-storage/cairn/internal/arena"
+	"github.com/cairn-storage/cairn/internal/served"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -13,7 +14,10 @@ const leastHole = 4 << 10
 
 // execute carries a request out and makes its reply ready to be sent.
 func (s *session) execute(r *request) {
+	reads := r.cmd == cmdRead || r.cmd == cmdBlockStatus || r.cmd == cmdCache
+	wait := s.srv.cfg.Tally.Await(served.Subject{Kind: store.KindBlock, Name: s.info.Name, Write: !reads})
 	err := s.measure(r)
+	wait.End(exportError(err))
 	switch {
 	case err == nil:
 	case s.hangsUpOn(err):
@@ -21,6 +25,15 @@ func (s *session) execute(r *request) {
 	default:
 		s.replyError(r, err)
 	}
+}
+
+// exportError returns nil for the errors that answer a malformed or declined request.
+func exportError(err error) error {
+	_, refused := errors.AsType[*refusal](err)
+	if refused || errors.Is(err, ErrSlowZero) {
+		return nil
+	}
+	return err
 }
 
 // hangsUpOn reports whether a failed request ends its connection instead of being

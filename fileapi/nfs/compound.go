@@ -14,6 +14,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/nfs/oncrpc"
 	"github.com/cairn-storage/cairn/fileapi/nfs/xdr"
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/internal/served"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -92,7 +93,9 @@ func (c *compound) next(ctx context.Context) (nfserr.Status, error) {
 	}
 	c.out.Uint32(uint32(number))
 	result := c.out.Reserve()
+	ctx, counted := c.cfg.Tally.Begin(ctx, c.subject(number))
 	err := c.run(ctx, number)
+	counted.End(err)
 	if repeatable(err) {
 		if !errors.Is(context.Cause(ctx), io.EOF) {
 			c.metrics.failed.Inc()
@@ -110,6 +113,15 @@ func (c *compound) next(ctx context.Context) (nfserr.Status, error) {
 		fattr.Mask{}.Encode(c.out)
 	}
 	return status, nil
+}
+
+// subject returns what an operation counts as.
+func (c *compound) subject(number nfsv4.NfsOpnum4) served.Subject {
+	of := served.Subject{Kind: store.KindFile, Write: int(number) < len(operations) && operations[number].needs == writing}
+	if c.current != nil && c.current.export != nil {
+		of.Name = c.current.export.Mount.Filesystem
+	}
+	return of
 }
 
 func (c *compound) run(ctx context.Context, number nfsv4.NfsOpnum4) error {

@@ -23,6 +23,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/nfs/oncrpc"
 	"github.com/cairn-storage/cairn/fileapi/qos"
 	"github.com/cairn-storage/cairn/fileapi/traffic"
+	"github.com/cairn-storage/cairn/internal/served"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -39,6 +40,8 @@ type Config struct {
 	Admit func(net.Conn) error
 	// Traffic counts the bytes of each filesystem.
 	Traffic    *traffic.Counter
+	Tally      *served.Tally // may be nil
+	Gate       *served.Gate  // may be nil
 	Clock      func() time.Time
 	Logger     *slog.Logger
 	Registerer prometheus.Registerer // may be nil
@@ -81,7 +84,7 @@ func Serve(l net.Listener, cfg Config) (*Server, error) {
 	s.reader = content.NewReader(cfg.Store)
 	s.compactor = content.NewCompactor(cfg.Store, s.tasks.start)
 	s.rpc = oncrpc.Serve(l, oncrpc.Config{
-		Program: program, Version: majorVersion, Proxies: cfg.Proxies, Admit: s.admit, Known: s.known, Logger: cfg.Logger,
+		Program: program, Version: majorVersion, Proxies: cfg.Proxies, Admit: s.admit, Known: s.known, Gate: cfg.Gate, Logger: cfg.Logger,
 		NewShared:  func() any { return &connection{} },
 		Procedures: []func(context.Context, *oncrpc.Call) error{s.null, s.compound},
 	})

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/served"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
@@ -13,6 +14,13 @@ import (
 
 // Get implements [store.Blobs].
 func (c *Client) Get(ctx context.Context, ref store.Ref, off, n int) (*store.Bytes, error) {
+	wait := served.Await(ctx)
+	b, err := c.getRange(ctx, ref, off, n)
+	wait.End(err)
+	return b, err
+}
+
+func (c *Client) getRange(ctx context.Context, ref store.Ref, off, n int) (*store.Bytes, error) {
 	if off < 0 || n < 0 || off+n > int(ref.Len) {
 		return nil, store.Errorf(store.KindInvalid, "get blob", "%s: bytes %d+%d of %d", ref.Blob, off, n, ref.Len)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/capacity"
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/internal/served"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
@@ -42,7 +43,9 @@ func (c *Client) Space(ctx context.Context, ns store.NS, f capacity.Freshness) c
 
 // Put implements [store.Blobs]. While the disks are full and enough space is being reclaimed,
 // it waits, which throttles writers to the rate of reclaiming.
-func (c *Client) Put(ctx context.Context, owner store.Owner, class store.Class, payload []byte) (store.Placed, error) {
+func (c *Client) Put(ctx context.Context, owner store.Owner, class store.Class, payload []byte) (_ store.Placed, err error) {
+	wait := served.Await(ctx)
+	defer func() { wait.End(err) }()
 	if c.packs(ctx, owner, class, len(payload)) {
 		return c.putSmall(ctx, owner, class, payload)
 	}

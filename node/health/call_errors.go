@@ -27,6 +27,7 @@ var callCauses = []struct{ text, words string }{
 	{"no route to host", "no route to its host"},
 	{"network is unreachable", "its network is unreachable"},
 	{"no such host", "its host name is not found"},
+	{"large packets do not pass", "large packets do not pass"},
 	{"is not served there", "it is starting"},
 	{"removed from the cluster", "it was removed from the cluster"},
 }

@@ -10,6 +10,7 @@ import (
 var checks = []check{
 	{"nodes", okNodes, findSplitAndNodes},
 	{"zones", okZones, findZones},
+	{"links", okLinks, findLinks},
 	{"root", okRoot, findRoot},
 	{"metadata", okMetadata, findMetadata},
 	{"replicas", okReplicas, findReplicas},
@@ -38,6 +39,7 @@ var checks = []check{
 	{listenersCheck, okListeners, findListeners},
 	{"open-files", okOpenFiles, findOpenFiles},
 	{"huge-pages", okHugePages, findHugePages},
+	{"requests", okRequests, findRequests}, // last, so that a cause comes before it
 }
 
 // maxNamed bounds the names in a sentence; Affected has all of them.

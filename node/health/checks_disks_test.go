@@ -58,7 +58,7 @@ func TestNoAdviceDeletesWhatFailedDisksHold(t *testing.T) {
 func TestWaitForTheMirrorIsUnavailable(t *testing.T) {
 	f := oneMachine(t, 3)
 	f.LiveAge = time.Minute
-	f.Reports[1].Stalls = []*pb.StallReport{{ForMs: 4000, Error: WaitsForMirror + "/srv/disk1"}}
+	f.Reports[1].Stalls = []*pb.StallReport{{ForMs: 4000, Mirror: "/srv/disk1"}}
 	s := Compute(f)
 	require.Equal(t, Unavailable, s.Verdict)
 	require.Error(t, s.Serving(true))

@@ -60,6 +60,7 @@ func okMetadata(v *view) string {
 }
 
 func findMetadata(v *view) (out []Condition) {
+	const readOnly, closed = "can be read but not changed", "cannot be read or changed"
 	for _, g := range v.Metadata.Groups {
 		switch {
 		case !g.Quorum && g.Readable:
@@ -69,7 +70,7 @@ func findMetadata(v *view) (out []Condition) {
 			}
 			out = append(out, Condition{
 				Name: name, Severity: Critical, Affected: []string{g.Name}, Stops: stops,
-				What: fmt.Sprintf("%s has no quorum: its metadata can be read but not changed", g.Name),
+				What: g.Name + " has no quorum", detail: "its metadata " + readOnly, effect: readOnly,
 				Next: fmt.Sprintf("bring back one of its nodes: %s; if they are lost, `cairn recover` loses no metadata", list(silent(g))),
 			})
 		case !g.Quorum && g.ID == 0:
@@ -81,7 +82,7 @@ func findMetadata(v *view) (out []Condition) {
 		case !g.Quorum:
 			out = append(out, Condition{
 				Name: "no-quorum", Severity: Critical, Affected: []string{g.Name}, Stops: true,
-				What: fmt.Sprintf("%s has no quorum: its metadata cannot be read or changed", g.Name),
+				What: g.Name + " has no quorum", detail: "its metadata " + closed, effect: closed,
 				Next: quorumAdvice(g),
 			})
 		case g.Leader == "":
@@ -173,8 +174,8 @@ func findMetaDisk(v *view) (out []Condition) {
 		out = append(out, Condition{
 			Name: "metadata-disk-full", Severity: Critical, Affected: []string{n.Name},
 			Stops: slices.ContainsFunc(v.dataGroups(), stopped),
-			What:  fmt.Sprintf("the metadata disk of %s is down to its reserved space: %s", n.Name, effect),
-			Next:  "free or add space on the filesystem that holds the node's directory",
+			What:  fmt.Sprintf("the metadata disk of %s is down to its reserved space", n.Name), detail: effect,
+			Next: "free or add space on the filesystem that holds the node's directory",
 		})
 	}
 	return out

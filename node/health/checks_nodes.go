@@ -59,7 +59,7 @@ func findZones(v *view) (out []Condition) {
 		}
 		c := Condition{
 			Name: "zone-down", Severity: Warning, Affected: []string{z.Name},
-			What: fmt.Sprintf("zone %s is down: none of its nodes responds", z.Name),
+			What: fmt.Sprintf("zone %s is down", z.Name), detail: "none of its nodes responds",
 			Next: "check what the zone's nodes share: power, network, a switch",
 		}
 		for _, n := range z.Nodes {

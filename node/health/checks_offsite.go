@@ -55,13 +55,13 @@ func okOffsite(v *view) string {
 
 func findOffsite(v *view) (found []Condition) {
 	if v.Facts.Cluster.GetImporting() {
-		what := "the cluster is being restored from an off-site backup, and serves no clients yet"
+		var detail string
 		if v.Facts.Offsite.Error != "" {
-			what += "; the restore is stuck and keeps trying: " + v.plainError(v.Facts.Offsite.Error)
+			detail = "the restore is stuck and keeps trying: " + v.plainError(v.Facts.Offsite.Error)
 		}
 		return []Condition{{
 			Name: "restoring", Severity: Warning, Stops: true, Affected: []string{},
-			What: what,
+			What: "the cluster is being restored from an off-site backup, and serves no clients yet", detail: detail,
 			Next: "keep all nodes running; the first node prints the progress",
 		}}
 	}

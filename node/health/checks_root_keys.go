@@ -86,7 +86,7 @@ func findRootKeys(v *view) (out []Condition) {
 		if len(u.failing) > 0 {
 			out = append(out, Condition{
 				Name: "root-key-unusable", Severity: Critical, Stops: u.wrapped > 0, Affected: u.failing,
-				What: fmt.Sprintf("the root key %s does not work on %s: %s", name, list(u.failing), u.failure),
+				What: fmt.Sprintf("the root key %s does not work on %s", name, list(u.failing)), detail: u.failure,
 				Next: "check that encryption.vault_key names the Vault that wrapped the keys, and restart no node until it works: running nodes keep the keys that they have unwrapped",
 			})
 		}

@@ -80,13 +80,13 @@ func findScrub(v *view) (out []Condition) {
 	if len(unread) > 0 {
 		out = append(out, Condition{
 			Name: "scrub-overdue", Severity: Warning, Later: true, Affected: unread, Next: next,
-			What: "damage may go undetected on " + list(unread) + ": the scrub is taking longer than scrub_interval",
+			What: "damage may go undetected on " + list(unread), detail: "the scrub is taking longer than scrub_interval",
 		})
 	}
 	if len(uncompared) > 0 {
 		out = append(out, Condition{
 			Name: "comparison-overdue", Severity: Warning, Later: true, Affected: uncompared, Next: next,
-			What: "missing shards may go undetected on " + list(uncompared) + ": the index has not been compared with all peer disks for two days",
+			What: "missing shards may go undetected on " + list(uncompared), detail: "the index has not been compared with all peer disks for two days",
 		})
 	}
 	return out

@@ -28,7 +28,8 @@ func findSplit(v *view) []Condition {
 	others = slices.Compact(slices.Sorted(slices.Values(others)))
 	return []Condition{{
 		Name: "cluster-split", Severity: Critical, Affected: others,
-		What: fmt.Sprintf("the cluster has split in two: %s went on as a second cluster, and neither has the other's writes", list(others)),
+		What:   "the cluster has split in two",
+		detail: fmt.Sprintf("%s went on as a second cluster, and neither has the other's writes", list(others)),
 		Next: "send all clients to the half that is to stay, copy what it lacks from the other, and power the other off; " +
 			"if this half stays, then run `cairn recover --yes --lost " + strings.Join(others, ",") + "`",
 	}}

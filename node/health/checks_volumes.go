@@ -100,14 +100,14 @@ func findVolumeLosses(v *view) (out []Condition) {
 	if names := v.strandedVolumes(); len(names) > 0 {
 		out = append(out, Condition{
 			Name: "journal-unavailable", Severity: Critical, Stops: true, Affected: names,
-			What: fmt.Sprintf("%s cannot be read or written: too few journal replicas respond", labelled("volume", names)[0]),
+			What: labelled("volume", names)[0] + " cannot be read or written", detail: "too few journal replicas respond",
 			Next: v.reopenFirst() + "bring back the nodes and disks that are down; if they are lost for good, see `cairn node remove --help` and `cairn disk replace --help`",
 		})
 	}
 	if names := v.Volumes.Blocked; len(names) > 0 && !v.Volumes.Unknown {
 		out = append(out, Condition{
 			Name: "data-unreadable", Severity: Critical, Stops: true, Affected: names,
-			What: fmt.Sprintf("%s cannot be read or written: too few disks respond that have the latest large writes", labelled("volume", names)[0]),
+			What: labelled("volume", names)[0] + " cannot be read or written", detail: "too few disks respond that have the latest large writes",
 			Next: v.reopenFirst() + "bring back the missing nodes and disks, including any that were removed or replaced; if they are lost for good, create a new volume from a snapshot",
 		})
 	}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	pb "github.com/cairn-storage/cairn/proto"
@@ -14,16 +13,22 @@ import (
 // hungWord is the health of a disk that completes no writes.
 const hungWord = "hung"
 
-// WaitsForMirror, followed by a path, is the error in the stall report of a metadata disk that is
-// held up by the disk with its mirror.
-const WaitsForMirror = "it waits for its mirror on "
-
 func stallWords(s *pb.StallReport) string {
-	words := fmt.Sprintf("has completed no write for %s", (time.Duration(s.ForMs) * time.Millisecond).Round(time.Second))
-	if s.Error != "" {
-		words += ": " + s.Error
+	if stallCause(s) == "" {
+		return stallTime(s)
 	}
-	return words
+	return stallTime(s) + ": " + stallCause(s)
+}
+
+func stallTime(s *pb.StallReport) string {
+	return fmt.Sprintf("has completed no write for %s", (time.Duration(s.ForMs) * time.Millisecond).Round(time.Second))
+}
+
+func stallCause(s *pb.StallReport) string {
+	if s.Mirror != "" {
+		return "it waits for its mirror on " + s.Mirror
+	}
+	return s.Error
 }
 
 func okWrites(*view) string { return "no disk hangs, and new data can be written" }
@@ -36,14 +41,14 @@ func findHungDisks(v *view) (out []Condition) {
 			return
 		}
 		next := "check the kernel log of that host, and whether the filesystem is frozen, read-only or denies writes; if the device does not recover, power the host off and replace the device"
-		if strings.HasPrefix(s.Error, WaitsForMirror) {
+		if s.Mirror != "" {
 			next = "wait a few seconds, until the node goes on without that mirror; then check the disk that has it"
 		}
 		out = append(out, Condition{
 			Name: name, Severity: Critical, Affected: []string{affected},
 			Since: timeOf(v.Now.Add(-time.Duration(s.ForMs) * time.Millisecond)),
-			What:  subject + " " + stallWords(s),
-			Next:  next,
+			What:  subject + " " + stallTime(s), detail: stallCause(s),
+			Next: next,
 		})
 	}
 	for _, n := range v.Nodes {

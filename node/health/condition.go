@@ -30,6 +30,11 @@ type Condition struct {
 	Stops bool `json:"stops"`
 	// Later is set when it takes nothing away yet: the verdict stays as it is.
 	Later bool `json:"later"`
+
+	// A check puts the short statement into What, and its reason or effect into detail. [check.run]
+	// joins them, and keeps the statement as the title, for the headline.
+	title, detail string
+	effect        string // of a lost quorum on its group, such as "cannot be read or changed"
 }
 
 // CheckResult is what `cairn doctor` prints of one check.
@@ -50,6 +55,23 @@ type check struct {
 	find func(*view) []Condition
 }
 
+// run returns the conditions that the check finds, in their final words.
+func (c check) run(v *view) []Condition {
+	found := c.find(v)
+	for i := range found {
+		found[i].say(found[i].What, found[i].detail)
+	}
+	return found
+}
+
+// say words a condition. The detail may be empty.
+func (c *Condition) say(title, detail string) {
+	c.title, c.detail, c.What = title, detail, title
+	if detail != "" {
+		c.What += ": " + detail
+	}
+}
+
 // view is what checks look at: the facts and the status made of them so far.
 type view struct {
 	*Facts
@@ -62,7 +84,7 @@ func Doctor(f *Facts) []CheckResult {
 	v := &view{f, s}
 	var out []CheckResult
 	for _, c := range checks {
-		r := CheckResult{Name: c.name, Conditions: c.find(v)}
+		r := CheckResult{Name: c.name, Conditions: c.run(v)}
 		r.OK = !slices.ContainsFunc(r.Conditions, func(c Condition) bool { return c.Severity != Info })
 		if c.name == listenersCheck {
 			r.OK = true
@@ -84,7 +106,7 @@ func Doctor(f *Facts) []CheckResult {
 func conditions(v *view) []Condition {
 	out := []Condition{}
 	for _, c := range checks {
-		out = append(out, c.find(v)...)
+		out = append(out, c.run(v)...)
 	}
 	slices.SortStableFunc(out, func(a, b Condition) int { return cmp.Compare(b.Severity.rank(), a.Severity.rank()) })
 	return out

@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -50,11 +51,7 @@ var headlineWords = map[string]string{
 func (v *view) causes() (phrases []string) {
 	const named = 2
 	for _, p := range v.Problems {
-		words, ok := headlineWords[p.Name]
-		if !ok {
-			words, _, _ = strings.Cut(p.What, ": ")
-			words, _, _ = strings.Cut(words, "; ")
-		}
+		words := cmp.Or(headlineWords[p.Name], p.title)
 		if !p.Later && !slices.Contains(phrases, words) {
 			phrases = append(phrases, words)
 		}
@@ -75,7 +72,7 @@ const (
 )
 
 // writeStoppers are the conditions that stop writes only. no-quorum stops reads too if the group says so.
-var writeStoppers = []string{"no-quorum", "data-unwritable", "cluster-full", "metadata-disk-full", "group-time-ahead"}
+var writeStoppers = []string{"no-quorum", "data-unwritable", "cluster-full", "metadata-disk-full", "group-time-ahead", writesFailing}
 
 // dataGroups returns the Raft groups that reads and writes of data need: all except the root group.
 func (v *view) dataGroups() []Group {
@@ -95,10 +92,15 @@ func (v *view) services() (reads, writes service) {
 		writes = unproven
 	}
 	for _, c := range v.Conditions {
-		if c.Stops && c.is(writeStoppers...) {
+		switch {
+		case c.Stops && c.is(writeStoppers...):
 			writes = failing
-		} else if c.Stops {
+		case c.Stops:
 			reads = failing
+		case c.is(writesFailing):
+			writes = max(writes, unproven)
+		case c.is(readsFailing):
+			reads = max(reads, unproven)
 		}
 	}
 	if slices.ContainsFunc(o.Metadata.Groups, func(g Group) bool { return !g.Readable }) {

@@ -101,10 +101,9 @@ func merge(to []Condition, c Condition) []Condition {
 		i = len(to)
 		to = append(to, c)
 	}
-	to[i].What = words
+	to[i].say(words, "")
 	if c.Stops { // the remedy is safe only for these groups
-		_, effect, _ := strings.Cut(c.What, ": its metadata ")
-		to[i].What += ": " + list(to[i].Affected) + " " + effect
+		to[i].say(words, list(to[i].Affected)+" "+c.effect)
 	}
 	return to
 }
@@ -127,6 +126,12 @@ func (v *view) causeOf(c Condition, all []Condition, byName map[string][]int) in
 		disk := c.Affected[0]
 		itOrItsNode := func(name string) bool { return disk == name || strings.HasSuffix(disk, " of "+name) }
 		return first(itOrItsNode, slices.Concat(outages, diskFaults)...)
+	case c.is(readsFailing, writesFailing):
+		stopper := slices.IndexFunc(all, func(other Condition) bool { return other.Stops && !other.is(readsFailing, writesFailing) })
+		if stopper >= 0 {
+			return stopper
+		}
+		return first(nil, slices.Concat([]string{linkDown, linkLosing}, dataFaults)...)
 	case c.is("disk-full"):
 		return first(nil, "cluster-full")
 	case c.is("data-unwritable") && v.outlook.TakesDataGivenRoom():
@@ -193,12 +198,11 @@ func (v *view) outage() []Condition {
 	}
 	c := slices.MinFunc(parts, func(a, b Condition) int { return slices.Index(outages, a.Name) - slices.Index(outages, b.Name) })
 	c.Affected = affected
-	c.What = strings.Join(slices.Concat(labelled("zone", zones), labelled("node", nodes)), " and ")
+	verb := byCount(len(zones)+len(nodes), " does not respond", " do not respond")
 	if declaredDown {
-		c.What += byCount(len(zones)+len(nodes), " is down", " are down")
-	} else {
-		c.What += byCount(len(zones)+len(nodes), " does not respond", " do not respond")
+		verb = byCount(len(zones)+len(nodes), " is down", " are down")
 	}
+	c.say(strings.Join(slices.Concat(labelled("zone", zones), labelled("node", nodes)), " and ")+verb, "")
 	if len(parts) > 1 && c.is("zone-down", "node-down", "node-unknown") {
 		c.Next = "check the power and network of their hosts, and `systemctl status cairn` on each"
 	}

@@ -62,7 +62,7 @@ func findBrokenMirror(v *view) (out []Condition) {
 		if problem != "" && v.Metadata.reads.Disks == 0 {
 			out = append(out, Condition{
 				Name: "metadata-on-one-device", Severity: Warning, Affected: []string{n.Name},
-				What: fmt.Sprintf("the only copy of the metadata is in the directory of %s: %s", n.Name, problem),
+				What: fmt.Sprintf("the only copy of the metadata is in the directory of %s", n.Name), detail: problem,
 				Next: "bring back or replace the disk, or free space on it; the mirror is then rebuilt automatically",
 			})
 		}
@@ -84,7 +84,7 @@ func findFewVoters(v *view) []Condition {
 	}
 	return []Condition{{
 		Name: "voters-changing", Severity: Warning, Affected: names,
-		What: fmt.Sprintf("the nodes allow better voters for %s than they have: %s", counted(len(names), "Raft group"), list(names)),
+		What: fmt.Sprintf("the nodes allow better voters for %s than they have", counted(len(names), "Raft group")), detail: list(names),
 		Next: "wait while the new voters copy the metadata; if this lasts, check their logs and the space in their directories",
 	}}
 }
@@ -125,8 +125,9 @@ func findNarrowCodes(v *view) []Condition {
 	if copies, ok := placement.Select(widened.Added, store.ClassStandard, 1); ok && len(widened.Successors) == 0 && v.outlook.needsEveryDisk() {
 		return []Condition{{
 			Name: "protection-below-hardware", Severity: Warning, Later: true, Affected: []string{current.Code()},
-			What: fmt.Sprintf("writes stop if a disk is lost: %s needs every disk, and there is no policy of %s to stand in", current.Code(), copies.Code()),
-			Next: "run `cairn apply --reencode`; it adds that policy and moves no data",
+			What:   "writes stop if a disk is lost",
+			detail: fmt.Sprintf("%s needs every disk, and there is no policy of %s to stand in", current.Code(), copies.Code()),
+			Next:   "run `cairn apply --reencode`; it adds that policy and moves no data",
 		}}
 	}
 	return nil
@@ -163,7 +164,7 @@ func findBackup(v *view) []Condition {
 	switch {
 	case last.GetError() != "":
 		c.Name = "backup-failed"
-		c.What = "the scheduled metadata backup failed: " + v.plainError(last.Error)
+		c.What, c.detail = "the scheduled metadata backup failed", v.plainError(last.Error)
 		c.Next = "check backup.target and its credentials; the backup is retried automatically"
 	case c.Since == nil:
 		c.What = "no metadata backup is on record"

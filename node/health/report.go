@@ -25,10 +25,6 @@ import (
 	pb "github.com/cairn-storage/cairn/proto"
 )
 
-// MirrorMovesFrom, followed by a path, is the mirror problem that a node reports until its mirror
-// has left that disk. Other nodes match it, so it must not change.
-const MirrorMovesFrom = "the mirror is moving from "
-
 // Source is where a node's report comes from. Its functions may be called from
 // any goroutine; Owed, Fills, Pace, Orphans and Scrub may return nil.
 type Source struct {

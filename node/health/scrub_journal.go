@@ -37,7 +37,8 @@ func findJournalDamage(all []Scrub, now time.Time) (out []Condition) {
 		switch {
 		case j.Damaged > 0:
 			c.Name = "journal-damaged"
-			c.What = fmt.Sprintf("the journal of %s has %s of records to be repaired; last: %s", s.Name(), counted(int(j.Damaged), "range"), j.LastFinding)
+			c.What = fmt.Sprintf("the journal of %s has %s of records to be repaired", s.Name(), counted(int(j.Damaged), "range"))
+			c.detail = "last: " + j.LastFinding
 			if j.Unrepaired > 0 {
 				c.Next = "a repair failed and will be retried; `cairn scrub` shows the cause"
 			}

@@ -233,7 +233,7 @@ func findMetadataOverdue(v *view) []Condition {
 	}
 	return []Condition{{
 		Name: "scrub-overdue", Severity: Warning, Later: true, Affected: groups,
-		What: "damage may go undetected in " + list(groups) + ": not all replicas were compared within scrub_interval",
+		What: "damage may go undetected in " + list(groups), detail: "not all replicas were compared within scrub_interval",
 		Next: "`cairn scrub metadata` shows which replica was skipped; `cairn scrub start` compares them now",
 	}}
 }

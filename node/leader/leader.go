@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/internal/served"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/placement"
@@ -81,7 +82,11 @@ type Target struct {
 func (f *Finder) Call(ctx context.Context,
 	locate func(context.Context) (Target, error),
 	try func(ctx context.Context, to placement.NodeID) error,
-) error {
+) (err error) {
+	if heldFor(ctx) == 0 {
+		wait := served.Await(ctx)
+		defer func() { wait.End(err) }()
+	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	unknown, refused := false, false

@@ -111,8 +111,8 @@ func diskWaits(f *health.Facts, journals Journals, chosen func(*pb.DiskRow) bool
 
 func mirrorWaits(f *health.Facts, disk uint32) []string {
 	for _, d := range f.Disks {
-		path, moving := strings.CutPrefix(f.ReportOf(d.Node).GetMirrorProblem(), health.MirrorMovesFrom)
-		if d.Id == disk && moving {
+		path := f.ReportOf(d.Node).GetMirrorLeaves()
+		if d.Id == disk && path != "" {
 			return []string{"the metadata mirror has yet to move from " + path}
 		}
 		if d.Id == disk && slices.Contains(f.ReportOf(d.Node).GetUnrecordedDrains(), disk) {

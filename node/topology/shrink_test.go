@@ -151,11 +151,11 @@ func TestADiskIsNotSafeUntilTheMirrorHasMoved(t *testing.T) {
 	f.Disks[0].Admin = uint32(placement.DiskDraining)
 	journals := func([]uint32) ([]string, error) { return nil, nil }
 	require.True(t, Follow(f, journals).Complete)
-	f.Reports[1].MirrorProblem = health.MirrorMovesFrom + "/d1"
+	f.Reports[1].MirrorLeaves = "/d1"
 	p := Follow(f, journals)
 	require.False(t, p.Complete || p.Drains[0].Safe)
 
-	f.Reports[1].MirrorProblem = ""
+	f.Reports[1].MirrorLeaves = ""
 	f.Reports[1].UnrecordedDrains = []uint32{1}
 	p = Follow(f, journals)
 	require.False(t, p.Complete || p.Drains[0].Safe, "the node could not start without it")

@@ -12,6 +12,7 @@ import (
 	"github.com/cairn-storage/cairn/account/audit"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/internal/served"
 	"github.com/cairn-storage/cairn/objectapi/notify"
 	"github.com/cairn-storage/cairn/objectapi/sse"
 	"github.com/cairn-storage/cairn/objectapi/targets"
@@ -63,6 +64,8 @@ type Config struct {
 	Limits Limits
 	// TempDir takes the piece lists of long reads that do not fit in memory; the system's if empty.
 	TempDir string
+	// Tally counts the requests that fail or hang; it may be nil.
+	Tally *served.Tally
 
 	// Logger gets one line for each request; nil: none.
 	Logger *slog.Logger

@@ -13,6 +13,7 @@ import (
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/iam/sigv4"
 	"github.com/cairn-storage/cairn/internal/parallel"
+	"github.com/cairn-storage/cairn/internal/served"
 	"github.com/cairn-storage/cairn/objectapi/accesslog"
 	"github.com/cairn-storage/cairn/objectapi/batch"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
@@ -34,6 +35,7 @@ const service = "s3"
 // Gateway serves S3. Make one with [New]; its methods may be called
 // concurrently.
 type Gateway struct {
+	tally    *served.Tally
 	store    store.Store
 	buckets  *bucket.Registry
 	objects  *machine.Client
@@ -123,6 +125,7 @@ func New(cfg Config) (*Gateway, error) {
 		downloads:      newBudget(cfg.Limits.DownloadMemory),
 		selects:        newBudget(cfg.Limits.SelectMemory),
 		lists:          newListRoom(cfg.TempDir),
+		tally:          cfg.Tally,
 		observer:       observer,
 		tracer:         otel.Tracer("cairn/objectapi"),
 		drains:         make(chan drain, queuedDrains),

@@ -9,7 +9,9 @@ import (
 	"go.opentelemetry.io/otel/propagation"
 
 	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/internal/served"
 	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // errCut says that the answer has begun and cannot be finished: the connection
@@ -62,10 +64,26 @@ func (q *request) serve() error {
 	}
 	ctx := otel.GetTextMapPropagator().Extract(q.ctx(), propagation.HeaderCarrier(q.r.Header))
 	ctx, span := q.g.tracer.Start(ctx, "s3."+q.op.name)
+	ctx, counted := q.tally().Begin(ctx, served.Subject{Kind: store.KindObject, Write: q.writes()})
 	q.r = q.r.WithContext(iam.WithLazyCaller(ctx, q))
 	err := q.result(q.run())
+	if err != nil && toS3(err).Code == s3err.InternalError {
+		counted.Blame(store.KindOf(err))
+	}
+	counted.End(err)
 	q.trace(span, err)
 	return err
+}
+
+func (q *request) writes() bool { return q.r.Method != http.MethodGet && q.r.Method != http.MethodHead }
+
+// tally returns where the request counts as a client's read or write. Changes of a bucket itself do not.
+func (q *request) tally() *served.Tally {
+	changesBucket := q.writes() && q.key == "" && q.r.Method != http.MethodPost
+	if changesBucket || q.ownCaller() != nil {
+		return nil
+	}
+	return q.g.tally
 }
 
 func (q *request) run() error {
@@ -91,6 +109,9 @@ func (q *request) run() error {
 		if err := check(); err != nil {
 			return q.fail(err)
 		}
+	}
+	if q.b != nil {
+		served.About(q.ctx(), q.bucket, q.writes())
 	}
 	if err := q.op.run(q); err != nil {
 		return q.fail(err)

@@ -88,7 +88,7 @@ func TestPoliciesBelieveOnlyNamedProxies(t *testing.T) {
 // drainingAndReadOnly is a [gateway.Health].
 type drainingAndReadOnly struct{}
 
-func (drainingAndReadOnly) Ready() error { return errors.New("draining") }
+func (drainingAndReadOnly) Ready(bool) error { return errors.New("draining") }
 
 func (drainingAndReadOnly) Cluster(_ context.Context, write bool) error {
 	if write {

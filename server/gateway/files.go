@@ -26,6 +26,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/share"
 	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/internal/forwarded"
+	"github.com/cairn-storage/cairn/internal/served"
 	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/server/remote"
 	"github.com/cairn-storage/cairn/store"
@@ -51,6 +52,8 @@ type FilesConfig struct {
 	Logger      *slog.Logger
 	Requests    *slog.Logger // gets a line for each request of the API
 	Registerer  prometheus.Registerer
+	Tally       *served.Tally // may be nil
+	Gate        *served.Gate  // may be nil
 }
 
 // Files are the filesystems, and the address at which this process serves mounts.
@@ -92,6 +95,7 @@ func StartFiles(cfg FilesConfig) (*Files, error) {
 		f.server, err = remote.Start(remote.Config{
 			Addr: cfg.Addr, TLS: cfg.Credentials.TLS(), Proxies: cfg.Proxies, Store: cfg.Store, Users: cfg.IAM, Keys: cfg.Keys, Region: cfg.Region,
 			Key: cfg.Key, Audit: cfg.Audit, Standbys: f.targets.standbys, Clock: clustertime.Now, Logger: cfg.Logger, Registerer: cfg.Registerer,
+			Tally: cfg.Tally,
 		})
 		if err != nil {
 			f.API.Close()

@@ -29,6 +29,7 @@ import (
 	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/internal/forwarded"
 	"github.com/cairn-storage/cairn/internal/listen"
+	"github.com/cairn-storage/cairn/internal/served"
 	"github.com/cairn-storage/cairn/internal/sockio"
 	"github.com/cairn-storage/cairn/objectapi/lifecycle"
 	"github.com/cairn-storage/cairn/objectapi/notify/sinks"
@@ -60,6 +61,7 @@ type Config struct {
 	TempDir     string // see s3api.Config
 	Health      Health // nil: no health checks
 	Domains     []string
+	Tally       *served.Tally           // may be nil
 	Browsers    http.Handler            // for people who open the address; may be nil
 	Day         time.Duration           // of rules that count days; 24 hours if zero
 	Classic     bool                    // new buckets have ACLs and no public access block
@@ -98,7 +100,7 @@ func Start(cfg Config) (*Server, error) {
 		Store: cfg.Store, IAM: cfg.IAM, Directories: filebucket.New(files, mounts), Region: cfg.Region, Domains: cfg.Domains,
 		Day: cfg.Day, RestoreTime: cfg.RestoreTime, RejectV2: cfg.RejectV2, Limits: cfg.Limits,
 		Logger: cfg.Logger, Registerer: cfg.Registerer, ClassicBuckets: cfg.Classic,
-		Targets: cfg.Targets, Connect: sinks.Open, TempDir: cfg.TempDir,
+		Targets: cfg.Targets, Connect: sinks.Open, TempDir: cfg.TempDir, Tally: cfg.Tally,
 	})
 	if err != nil {
 		return nil, errors.Join(err, l.Close())

@@ -10,8 +10,9 @@ import (
 // Health answers the unsigned checks on the S3 port. A nil error means that the check passes.
 // Anybody can read the error's text.
 type Health interface {
-	// Ready tells whether a load balancer should send this node requests.
-	Ready() error
+	// Ready tells whether a load balancer should send this node requests. A node that is being
+	// drained can still serve them, and passes with evenDrained.
+	Ready(evenDrained bool) error
 	// Cluster tells whether all metadata can be read or, with write, also changed.
 	Cluster(ctx context.Context, write bool) error
 }
@@ -37,7 +38,7 @@ func (t *router) serveHealth(w http.ResponseWriter, r *http.Request) bool {
 	switch check {
 	case "live":
 	case "ready":
-		err = t.health.Ready()
+		err = t.health.Ready(r.URL.Query().Get("drained") == "ok")
 	case "cluster", "cluster/read":
 		if r.URL.Query().Get("maintenance") == "true" {
 			http.Error(w, "this check cannot tell whether the node may stop; use `cairn plan --without NODE`", http.StatusPreconditionFailed)

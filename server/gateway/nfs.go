@@ -57,6 +57,7 @@ func (n *NFS) start(cfg *FilesConfig) error {
 	n.server, err = nfs.Serve(l, nfs.Config{
 		Store: cfg.Store, Users: cfg.IAM, Audit: cfg.Audit, Region: cfg.Region, Key: cfg.Key, Proxies: proxies,
 		Admit: cfg.NFS.LocalUsers.Admit, Traffic: &n.traffic, Clock: clustertime.Now, Logger: cfg.Logger, Registerer: cfg.Registerer,
+		Tally: cfg.Tally, Gate: cfg.Gate,
 	})
 	return err
 }

@@ -26,6 +26,7 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/volumeops"
 	"github.com/cairn-storage/cairn/internal/listen"
 	"github.com/cairn-storage/cairn/internal/localuser"
+	"github.com/cairn-storage/cairn/internal/served"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -50,6 +51,8 @@ type VolumesConfig struct {
 	Requests          *slog.Logger // gets a line for each request of the APIs
 	Registerer        prometheus.Registerer
 	LocalUsers        localuser.Users
+	Tally             *served.Tally // may be nil
+	Gate              *served.Gate  // may be nil
 	// MaxProvisioned returns the limit on the sizes of all volumes together, in bytes; nil: none.
 	MaxProvisioned func(context.Context) (int64, error)
 }
@@ -110,11 +113,14 @@ func (v *Volumes) start(life context.Context, cfg *VolumesConfig) (err error) {
 	}
 	metrics := nbd.NewMetrics(cfg.Registerer)
 	v.closers = append(v.closers, func() { metrics.Unregister(cfg.Registerer) })
-	served := nbd.Config{Exports: exports, TLS: cfg.TLS.policy(exports), Limits: nbd.Limits{Memory: cfg.NBDMemory}, Logger: cfg.Logger, Metrics: metrics}
-	if cfg.TLS == nil {
-		served.Admit = cfg.LocalUsers.Admit
+	settings := nbd.Config{
+		Exports: exports, TLS: cfg.TLS.policy(exports), Limits: nbd.Limits{Memory: cfg.NBDMemory},
+		Logger: cfg.Logger, Metrics: metrics, Tally: cfg.Tally, Gate: cfg.Gate,
 	}
-	v.server, err = nbd.NewServer(served)
+	if cfg.TLS == nil {
+		settings.Admit = cfg.LocalUsers.Admit
+	}
+	v.server, err = nbd.NewServer(settings)
 	if err != nil {
 		return err
 	}

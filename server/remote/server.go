@@ -22,6 +22,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/traffic"
 	"github.com/cairn-storage/cairn/internal/forwarded"
 	"github.com/cairn-storage/cairn/internal/listen"
+	"github.com/cairn-storage/cairn/internal/served"
 	"github.com/cairn-storage/cairn/internal/sockio"
 	"github.com/cairn-storage/cairn/remote/protocol"
 	"github.com/cairn-storage/cairn/store"
@@ -29,6 +30,7 @@ import (
 
 // Config is what a server needs.
 type Config struct {
+	Tally  *served.Tally // may be nil
 	Addr   string
 	TLS    *tls.Config // the node's, of pki.Credentials
 	Store  store.Relay
@@ -165,6 +167,7 @@ func (s *Server) routes() http.Handler {
 				if err != nil {
 					return err
 				}
+				served.About(ctx, v.Filesystem, path == protocol.PathDo || path == protocol.PathPut)
 				return serve(ctx, c, v)
 			})
 		})
@@ -177,7 +180,9 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, ended func(time.
 	ctx, cancel := context.WithTimeout(r.Context(), callTime)
 	defer cancel()
 	began, c := time.Now(), newCall(w, r)
+	ctx, counted := s.cfg.Tally.Begin(ctx, served.Subject{Kind: store.KindFile})
 	err := serve(ctx, c)
+	counted.End(err)
 	if err != nil {
 		c.fail(err)
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/pires/go-proxyproto"
 
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/internal/served"
 	"github.com/cairn-storage/cairn/internal/sockio"
 )
 
@@ -53,6 +54,7 @@ type Config struct {
 	Known func(context.Context, netip.Addr) bool
 	// NewShared returns the state that the procedures keep for a connection.
 	NewShared func() any
+	Gate      *served.Gate // may be nil
 	Logger    *slog.Logger
 }
 
@@ -113,6 +115,7 @@ func (s *Server) serve(ctx context.Context, socket net.Conn) error {
 	ctx, hangUp := context.WithCancelCause(ctx)
 	defer hangUp(nil)
 	context.AfterFunc(ctx, func() { _ = socket.Close() })
+	defer s.cfg.Gate.Guard(func() { hangUp(served.ErrShut) })()
 	if err := s.cfg.Admit(ctx, socket, addressOf(socket.RemoteAddr())); err != nil {
 		return err
 	}

@@ -131,10 +131,10 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 6
             terminationGracePeriodSeconds: 2
-          # Not /_cairn/health/ready, which fails on a node that `cairn apply` drains. That node still
+          # The Services drop a node that cannot serve. One that `cairn apply` drains stays ready: it still
           # holds data and votes, and the budgets do not protect a pod that is not ready.
           readinessProbe:
-            httpGet: { path: /_cairn/health/live, port: s3, scheme: {{ empty .Values.tls.s3Secret | ternary "HTTP" "HTTPS" }} }
+            httpGet: { path: "/_cairn/health/ready?drained=ok", port: s3, scheme: {{ empty .Values.tls.s3Secret | ternary "HTTP" "HTTPS" }} }
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 3
