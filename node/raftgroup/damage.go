@@ -2,6 +2,10 @@ package raftgroup
 
 import (
 	"bytes"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -18,13 +22,26 @@ import (
 // the read or the compaction that met the damage. One that is being compared is left to the comparison.
 func (h *Host) tableDamaged(info pebble.DataCorruptionInfo) {
 	h.log.Error("metadata store: a table is damaged", "info", info.String())
+	number, _ := strconv.ParseUint(strings.TrimSuffix(filepath.Base(info.Path), ".sst"), 10, 64)
 	for _, g := range h.running() {
+		if number <= g.scrub.replacedTables.Load() {
+			continue // a compaction that began before the rows were replaced
+		}
 		lower, upper := groupBounds(g.id)
 		overlaps := bytes.Compare(info.Bounds.Start, upper) < 0 && info.Bounds.End.IsUpperBoundFor(bytes.Compare, lower)
 		if overlaps && !g.scrub.hashing.Load() && g.hasStandIn() {
 			g.quarantineUnreadable("file " + info.Path + " is damaged")
 		}
 	}
+}
+
+// newestTable returns the highest number of a table's file.
+func (h *Host) newestTable() (number uint64, err error) {
+	levels, err := h.db.SSTables()
+	for _, table := range slices.Concat(levels...) {
+		number = max(number, uint64(table.BackingSSTNum))
+	}
+	return number, err
 }
 
 // hasStandIn reports whether another replica is known to be in service.

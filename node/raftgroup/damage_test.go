@@ -11,12 +11,13 @@ import (
 
 func TestDamageMetByAQueryIsReplaced(t *testing.T) {
 	withCompared(t, 3, func(t *testing.T, c *cluster, _ *Session) {
-		damaged := c.leader()
+		damaged, held := c.leader(), c.holdExports()
 		damaged.rotTables(t)
 		_, err := readOn(damaged.g, "a")
 		require.True(t, isDamage(err), err)
 		require.Equal(t, store.KindUnavailable, store.KindOf(damaged.g.Answer(err)), "the sender asks again")
 		c.leader(damaged)
+		held.Store(false)
 		c.awaitReplaced(damaged, 3)
 	})
 }
@@ -26,8 +27,8 @@ func TestLastReplicaStaysInServiceDespiteDamage(t *testing.T) {
 		c.holdExports()
 		var out []*testNode
 		for range c.nodes {
-			leader := c.leader(out...)
-			time.Sleep(3 * c.hb)
+			time.Sleep(6 * c.hb)
+			leader := c.leader()
 			leader.rotTables(t)
 			_, err := readOn(leader.g, "a")
 			require.Error(t, err)

@@ -195,11 +195,16 @@ func (h *Host) swapRows(ready []replacement) (n int, err error) {
 	if err := h.flushForSwap(); err != nil {
 		return n, err
 	}
+	newest, err := h.newestTable()
+	if err != nil {
+		return n, err
+	}
 	span := pebble.KeyRange{Start: appendGroup(nil, ready[0].g.id), End: appendGroup(nil, ready[n-1].g.id+1)}
 	if _, err := h.db.IngestAndExcise(h.ctx, files, nil, nil, span); err != nil {
 		return n, fmt.Errorf("install rows: %w", err)
 	}
 	for _, r := range ready[:n] {
+		r.g.scrub.replacedTables.Store(newest)
 		if err := r.g.fsm.load(); err != nil {
 			r.g.fsm.halt(err)
 		}

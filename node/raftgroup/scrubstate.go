@@ -36,6 +36,8 @@ type groupScrub struct {
 	quarantined atomic.Bool
 	readers     atomic.Int64 // open snapshots of the rows; see pinRows
 
+	replacedTables atomic.Uint64 // no table up to this number has any of the rows now
+
 	hashing   atomic.Bool // it reads its rows for a comparison
 	comparing atomic.Bool
 	fullSpeed atomic.Bool
