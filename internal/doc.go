@@ -60,6 +60,7 @@
 //	namescan     reads the name registry page by page
 //	parallel     calls a function for all elements of a slice concurrently
 //	retry        cancellable sleep and exponential backoff
+//	served       the requests of clients that fail or hang
 //	sequence     numbers a client's commands, so that each takes effect once
 //	rounds       lets concurrent callers share one call
 //	recent       shares a result among callers who prefer an old one to a long wait

@@ -144,6 +144,7 @@
 //	config          the settings of a node
 //	pki             the cluster CA, node certificates and join tokens
 //	fabric          the RPC transport between nodes
+//	route           probes of the links between nodes, and calls around those that fail
 //	rpc             a typed client and server for each call, generated from proto/
 //	dispatch        assigns the services' background jobs to nodes
 //	peers           calls between service instances, over that transport

@@ -15,7 +15,6 @@ import (
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/fabric"
-	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/node/mirror"
 	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/node/recovery"

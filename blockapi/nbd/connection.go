@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/served"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -55,6 +56,7 @@ func (c *connection) cut(why error) {
 // serve is the life of the connection.
 func (c *connection) serve() {
 	defer c.cut(errClosed) // no more than freeing the context, mostly
+	defer c.srv.cfg.Gate.Guard(func() { c.cut(served.ErrShut) })()
 	limitSilence(c.raw, c.srv.cfg.Limits.Stall)
 	log := c.srv.cfg.Logger.With("conn", c.peer.Conn, "remote", c.peer.Remote)
 	if admit := c.srv.cfg.Admit; admit != nil {

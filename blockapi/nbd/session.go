@@ -9,8 +9,6 @@ import (
 	"time"
 
 	"golang.org/x/sync/semaphore"
-
-	"github.com/cairn-storage/cairn/internal/served"
 )
 
 // readAhead is how much is read from the socket at once: hundreds of READs, or
@@ -66,7 +64,6 @@ func newSession(c *connection, conn net.Conn, a *attachment) *session {
 // connection dies; then all requests have ended, everything that could be
 // answered is, and the connection is closed.
 func (s *session) run() error {
-	defer s.srv.cfg.Gate.Guard(func() { s.cut(served.ErrShut) })()
 	go s.write()
 	s.deadline.set(time.Time{})
 	err := s.reason(s.read())
