@@ -13,6 +13,7 @@ import (
 	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/node/testcluster"
 	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // loseCalls drops the calls that match, and gives the cluster time to go around them.
@@ -39,7 +40,7 @@ func cutOffNodes(t *testing.T, c *testcluster.Cluster, names ...string) []string
 
 func TestEveryNodeServesWhicheverLinkIsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := testcluster.Start(t, testcluster.Options{Zones: 3, Nodes: 1})
+		c := testcluster.Start(t, testcluster.Options{Zones: 3, Nodes: 1, Machines: noMachines})
 		time.Sleep(30 * time.Second)
 		for spared := placement.NodeID(1); spared <= 3; spared++ {
 			loseCalls(c, func(from, to placement.NodeID, _ fabric.Method) bool { return from != spared && to != spared })
@@ -55,7 +56,7 @@ func TestEveryNodeServesWhicheverLinkIsDown(t *testing.T) {
 
 func TestNodeThatLosesLargePacketsIsCutOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := testcluster.Start(t, testcluster.Options{Zones: 3, Nodes: 1})
+		c := testcluster.Start(t, testcluster.Options{Zones: 3, Nodes: 1, Machines: noMachines})
 		time.Sleep(30 * time.Second)
 		odd := c.Node("a1").ID()
 		loseCalls(c, func(from, to placement.NodeID, m fabric.Method) bool {
@@ -77,10 +78,12 @@ func TestNodeThatLosesLargePacketsIsCutOff(t *testing.T) {
 
 func TestNeitherHalfOfAClusterIsCutOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := testcluster.Start(t, testcluster.Options{})
+		c := testcluster.Start(t, testcluster.Options{Machines: noMachines})
 		time.Sleep(time.Minute)
 		loseCalls(c, func(from, to placement.NodeID, _ fabric.Method) bool { return from <= 3 != (to <= 3) })
 		require.Empty(t, cutOffNodes(t, c, c.Names()...))
 		c.Net.SetFaults(nil)
 	})
 }
+
+func noMachines() []store.Machine { return nil }

@@ -22,6 +22,8 @@ const (
 	pingTimeout  = probeTimeout / 4
 	// relaysTried is how many peers one check tries as a way around a link.
 	relaysTried = 3
+	// passesToReturn is how many probes in a row must pass before calls leave the way around a link.
+	passesToReturn = 10
 )
 
 // probePayload is larger than a jumbo frame.
@@ -75,11 +77,12 @@ func (r *Router) watch(ctx context.Context, peer placement.NodeID, l *link) {
 func (r *Router) check(ctx context.Context, peer placement.NodeID, was *Fault) *Fault {
 	err := r.probe(ctx, peer)
 	if passed(err) {
-		return nil
+		return r.afterPass(ctx, was)
 	}
 	fault := Fault{Peer: peer, Since: time.Now()}
 	if was != nil {
 		fault = *was
+		fault.passes = 0
 	}
 	fault.Via = r.findRelay(ctx, peer, fault.Via)
 	fault.SmallPass = (store.Is(err, store.KindTimeout) || fault.SmallPass) && r.ping(ctx, peer)
@@ -95,6 +98,17 @@ func (r *Router) check(ctx context.Context, peer placement.NodeID, was *Fault) *
 	if passed(r.probe(ctx, peer)) {
 		return nil
 	}
+	return &fault
+}
+
+// afterPass returns what is left of a fault, which may be nil, after a probe has passed. A link that loses
+// only some packets passes now and then, so calls keep to a way around it that works.
+func (r *Router) afterPass(ctx context.Context, was *Fault) *Fault {
+	if was == nil || was.Via == 0 || was.passes+1 >= passesToReturn || r.firstToRelay(ctx, was.Peer, was.Via) == 0 {
+		return nil
+	}
+	fault := *was
+	fault.passes++
 	return &fault
 }
 

@@ -39,6 +39,8 @@ type Fault struct {
 	Via       placement.NodeID // that passes the calls on; 0: the link is closed
 	SmallPass bool             // only large packets are lost
 	Since     time.Time
+
+	passes int // probes in a row that have passed
 }
 
 // New returns a router that uses direct. Removed nodes are neither probed nor used.

@@ -79,7 +79,7 @@ func (c *nodes) drop(match func(from, to placement.NodeID, m fabric.Method) bool
 
 func (c *nodes) requireHealed(t *testing.T) {
 	c.net.SetFaults(nil)
-	time.Sleep(6 * time.Second)
+	time.Sleep(15 * time.Second)
 	for _, r := range c.routers {
 		require.Empty(t, r.Faults())
 	}
@@ -123,6 +123,19 @@ func TestNodeThatLosesLargePacketsCountsAsDown(t *testing.T) {
 		require.Equal(t, store.KindUnavailable, store.KindOf(c.echo(t, 1, 2)))
 		require.Equal(t, store.KindUnavailable, store.KindOf(c.echo(t, 2, 3)))
 		require.NoError(t, c.echo(t, 1, 3))
+		c.requireHealed(t)
+	})
+}
+
+func TestLinkThatPassesNowAndThenIsNotUsed(t *testing.T) {
+	withNodes(t, func(t *testing.T, c *nodes) {
+		down := func(from, to placement.NodeID, _ fabric.Method) bool { return from+to == 3 }
+		for range 3 {
+			c.drop(down)
+			c.net.SetFaults(nil)
+			time.Sleep(6 * time.Second)
+			require.NotEmpty(t, c.routers[1].Faults())
+		}
 		c.requireHealed(t)
 	})
 }
