@@ -26,6 +26,7 @@ type fsm struct {
 	onApply func()            // entries were applied; must not block
 	dedupe  *dedupe
 	ends    columnEnds
+	gaps    gapIndex
 	pos     atomic.Pointer[position] // what the rows contain
 	replies atomic.Pointer[dedupe]   // dedupe, for other goroutines
 	halted  atomic.Pointer[error]
@@ -49,6 +50,7 @@ func (f *fsm) load() error {
 		return err
 	}
 	f.ends = columnEnds{}
+	f.gaps.resume()
 	f.pos.Store(&pos)
 	f.replies.Store(f.dedupe)
 	return f.app.Restored(storedRows{groupRows{r: f.h.db, id: f.id}})
@@ -85,6 +87,7 @@ func (f *fsm) applyBatch(logs []*raft.Log, out []any) error {
 	start := pos.index
 	var conf *groupConfig
 	tx := newTxn(f.id, b, f.ends)
+	tx.gaps = &f.gaps
 	for i, l := range logs {
 		if l.Index <= pos.index {
 			continue
@@ -115,6 +118,7 @@ func (f *fsm) applyBatch(logs []*raft.Log, out []any) error {
 	if err := f.commit(b, pos); err != nil {
 		return err
 	}
+	f.gaps.commit(&tx.batchGaps)
 	f.h.opts.Killpoint.At("commit/applied")
 	if conf != nil {
 		f.onConf(*conf)
@@ -262,6 +266,7 @@ func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 // its restart resumes the installation.
 func (f *fsm) Restore(r io.ReadCloser) error {
 	defer r.Close()
+	f.gaps.suspend()
 	err := f.snaps.install()
 	if err == nil {
 		err = f.load()

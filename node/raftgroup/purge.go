@@ -9,8 +9,8 @@ import (
 	"github.com/cairn-storage/cairn/internal/retry"
 )
 
-// Pebble keeps deleted and overwritten rows until a compaction meets them, and an iterator steps over
-// each. So a query that finds many has its keys compacted, and the next one costs what it returns.
+// A [gapIndex] skips long runs of dead entries, but not those that are scattered among the rows. So a
+// query that steps over many has its keys compacted, and the next one costs what it returns.
 const (
 	// A query must step over minSkipped dead rows, and over more than it reads.
 	minSkipped = 1000
@@ -28,7 +28,7 @@ func (h *Host) purgeIfWasteful(i *Iterator) {
 	if skipped := steps[pebble.InternalIterCall] - read; skipped < max(minSkipped, read) || h.Full() || h.purging.Swap(true) {
 		return
 	}
-	from, to := i.from, i.to
+	from, to := i.from, i.upper
 	if i.it.Valid() {
 		to = bytes.Clone(i.it.Key())
 	}
@@ -49,5 +49,5 @@ func (h *Host) purge(from, to []byte) error {
 	if size, err := h.db.EstimateDiskUsage(from, to); err != nil || size > maxPurge {
 		return err
 	}
-	return h.db.Compact(h.ctx, from, append(to, 0), false)
+	return h.db.Compact(h.ctx, from, successor(to), false)
 }

@@ -47,6 +47,7 @@ func TestQueriesDoNotKeepSteppingOverDeadRows(t *testing.T) {
 				}
 				require.Greater(t, steps(), 20_000)
 				time.Sleep(time.Second)
+				n.g.fsm.gaps.resume() // the gaps would hide that nothing was compacted
 				require.Less(t, steps(), 10)
 			})
 		})

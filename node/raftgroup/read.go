@@ -31,7 +31,8 @@ type reads struct {
 type readRound struct {
 	done chan struct{} // closed when snap or err is set
 	snap *pebble.Snapshot
-	of   *Group // whose rows are pinned while snap is open
+	gaps gapView // of snap
+	of   *Group  // whose rows are pinned while snap is open
 	err  error
 	refs atomic.Int32 // readers that may use snap, and the round itself
 }
@@ -54,7 +55,8 @@ func (r *readRound) open(g *Group) error {
 		g.unpinRows()
 		return g.unavailable("the replica is stopped")
 	}
-	r.snap, r.of = g.h.db.NewSnapshot(), g
+	r.snap, r.gaps = g.fsm.gaps.snapshot(g.h.db)
+	r.of = g
 	return nil
 }
 
@@ -130,7 +132,7 @@ func (g *Group) readIn(ctx context.Context, rs *reads) (*Snapshot, error) {
 		r.release()
 		return nil, r.err
 	}
-	return &Snapshot{groupRows: groupRows{r: r.snap, id: g.id}, round: r}, nil
+	return &Snapshot{groupRows: groupRows{r: r.snap, id: g.id, gaps: r.gaps}, round: r}, nil
 }
 
 // ReadLocal returns the rows of this replica as they are: consistent, but
@@ -144,7 +146,7 @@ func (g *Group) ReadLocal() (*Snapshot, error) {
 		return nil, err
 	}
 	r.refs.Store(1)
-	return &Snapshot{groupRows: groupRows{r: r.snap, id: g.id}, round: r}, nil
+	return &Snapshot{groupRows: groupRows{r: r.snap, id: g.id, gaps: r.gaps}, round: r}, nil
 }
 
 func (g *Group) readEnded(err error) error {

@@ -17,6 +17,9 @@ type Txn struct {
 	ends    columnEnds
 	missing map[string]bool
 
+	gaps      *gapIndex // nil if the batch is not going to be committed
+	batchGaps gapSet    // see gapView.batch
+
 	ops    []txnOp
 	arena  []byte         // what the next ops' keys and values are copied to
 	newest map[string]int // key → its last Put or Delete in ops
@@ -83,6 +86,9 @@ func (t *Txn) GetUnlikely(key []byte) (value []byte, ok bool, err error) {
 
 // Iter implements [Rows]. It does not see the transaction's own writes.
 func (t *Txn) Iter(lower, upper []byte) (*Iterator, error) {
+	if t.gaps != nil {
+		t.rows.gaps = t.gaps.view(&t.batchGaps)
+	}
 	it, err := t.rows.iter(lower, upper)
 	if err != nil {
 		return nil, err
@@ -157,11 +163,22 @@ func (t *Txn) apply(b *pebble.Batch) error {
 			putRowKey(d.Value, t.rows.id, op.value)
 		}
 		putRowKey(d.Key, t.rows.id, op.key)
+		t.updateGaps(op.kind, d.Key)
 		if err := d.Finish(); err != nil {
 			return fmt.Errorf("write row: %w", err)
 		}
 	}
 	return nil
+}
+
+func (t *Txn) updateGaps(kind pebble.InternalKeyKind, key []byte) {
+	switch {
+	case t.gaps == nil:
+	case kind == pebble.InternalKeyKindSet:
+		t.gaps.put(key, &t.batchGaps)
+	case kind == pebble.InternalKeyKindDelete:
+		t.gaps.deleted(key, &t.batchGaps)
+	}
 }
 
 // prefixLen is how much longer a row's physical key is.
