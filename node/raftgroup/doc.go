@@ -38,8 +38,8 @@
 //	group u32 | 0x03 client seq   replies kept for clients that may ask again
 //	group u32 | col u8 | …        the applier's rows, columns from 0x02 on
 //
-// Beside it: RESERVE, space held back; install/, tables of snapshots that are being
-// received. Outside of the directory: DIR.marks, the high-water marks.
+// Beside it: RESERVE and RESERVE.compaction, space held back; install/, tables of snapshots that are
+// being received. Outside of the directory: DIR.marks, the high-water marks.
 //
 // # What is durable when
 //
@@ -119,7 +119,8 @@
 // voters has room the group goes on: a full leader hands over to one of them, also if it
 // has just been elected, and as a follower takes entries until its disk fails. Otherwise
 // the leader stays, full or not, and takes only commands that free space: more would use
-// up the room that a majority needs to delete anything.
+// up the room that a majority needs to delete anything. Each full host then frees the space of
+// deleted rows by itself: see reclaim.go.
 //
 // Forgetful: damage to the log is refused when it is opened, unless it is in the
 // frame that was written last, where it looks like a write that a crash broke

@@ -119,6 +119,7 @@ func (f *fsm) applyBatch(logs []*raft.Log, out []any) error {
 		return err
 	}
 	f.gaps.commit(&tx.batchGaps)
+	f.h.space.deletions.Add(tx.deletions)
 	f.h.opts.Killpoint.At("commit/applied")
 	if conf != nil {
 		f.onConf(*conf)

@@ -34,6 +34,8 @@ type Host struct {
 	leaving   atomic.Bool
 	purging   atomic.Bool
 
+	reclaiming atomic.Bool
+
 	ctx      context.Context // ends when the host closes or is given up
 	cancel   context.CancelFunc
 	tasks    tasks          // goroutines that outlive a call
@@ -62,7 +64,7 @@ func Open(o Options) (*Host, error) {
 	}
 	h := &Host{opts: o, log: o.Logger, groups: map[GroupID]*Group{}, givenUp: make(chan struct{})}
 	h.ctx, h.cancel = context.WithCancel(context.Background())
-	h.guard = newGuardFS(o.FS, h.giveUp)
+	h.guard = newGuardFS(compactionFS{FS: o.FS, dir: o.Dir, floor: o.MinFree / 8}, h.giveUp)
 	if err := h.openDisk(); err != nil {
 		h.cancel()
 		return nil, err

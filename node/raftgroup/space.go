@@ -17,7 +17,13 @@ type space struct {
 	minFree uint64
 
 	checking sync.Mutex
-	reserved bool // this process has allocated the reserve; guarded by checking
+	// Guarded by checking:
+	reserved   bool // this process has allocated the reserve
+	workspace  workspace
+	compacting bool // the workspace is in use
+	recovering bool // the disk has been full, and short ever since
+
+	deletions atomic.Int64 // of rows, since their space was last reclaimed
 
 	full    atomic.Bool
 	short   atomic.Bool   // see Host.Short
@@ -34,6 +40,8 @@ const (
 
 func newSpace(o Options) *space {
 	s := &space{fs: o.FS, dir: o.Dir, minFree: o.MinFree, kick: make(chan struct{}, 1)}
+	s.workspace = openWorkspace(o.FS, o.Dir)
+	s.deletions.Store(1) // an earlier process may have left some
 	s.check()
 	return s
 }
@@ -57,15 +65,45 @@ func (s *space) check() {
 	if err != nil {
 		return
 	}
-	free := use.AvailBytes
+	free := less(use.AvailBytes, s.workspace.lent)
 	s.full.Store(free < s.minFree)
 	s.short.Store(free < max(4*s.minFree, min(use.TotalBytes/10, 8<<30)))
+	s.recovering = s.full.Load() || s.recovering && s.short.Load()
+	if s.compacting || use.AvailBytes < s.minFree/2 {
+		s.workspace.lend()
+	} else {
+		s.workspace.fit(use.AvailBytes, s.minFree)
+	}
 	switch reserve := s.fs.PathJoin(s.dir, reserveName); {
-	case free < s.minFree/2:
+	case use.AvailBytes < s.minFree/2:
 		_ = s.fs.Remove(reserve) // it may be gone already
 	case free > 2*s.minFree:
 		s.keepReserve(reserve)
 	}
+}
+
+// setTables tells how many bytes the tables take. The next check acts on it.
+func (s *space) setTables(size uint64) {
+	s.checking.Lock()
+	defer s.checking.Unlock()
+	s.workspace.want = workspaceFor(size)
+	s.workspace.lent = min(s.workspace.lent, s.workspace.want)
+}
+
+// setCompacting lends the workspace out, or takes it back.
+func (s *space) setCompacting(compacting bool) {
+	s.checking.Lock()
+	s.compacting = compacting
+	s.checking.Unlock()
+	s.check()
+}
+
+// reclaimDue reports whether deleted rows take space that is needed.
+func (s *space) reclaimDue() bool {
+	s.checking.Lock()
+	defer s.checking.Unlock()
+	deletions := s.deletions.Load()
+	return s.full.Load() && deletions > 0 || s.recovering && deletions >= manyDeletions
 }
 
 // keepReserve makes the reserve file if it is missing, and allocates one that it finds:

@@ -36,7 +36,7 @@ func (h *Host) tend() {
 		case <-t.C:
 		}
 		was := h.space.full.Load()
-		h.space.check()
+		h.checkSpace()
 		if now := h.space.full.Load(); now != was {
 			h.log.Warn("the free space of the metadata disk crossed the reserve threshold", "full", now, "min_free", h.opts.MinFree)
 		}

@@ -19,6 +19,7 @@ type Txn struct {
 
 	gaps      *gapIndex // nil if the batch is not going to be committed
 	batchGaps gapSet    // see gapView.batch
+	deletions int64     // in the batch
 
 	ops    []txnOp
 	arena  []byte         // what the next ops' keys and values are copied to
@@ -158,9 +159,11 @@ func (t *Txn) apply(b *pebble.Batch) error {
 			delete(t.missing, string(op.key))
 		case pebble.InternalKeyKindDelete:
 			d = b.DeleteDeferred(prefixLen + len(op.key))
+			t.deletions++
 		default:
 			d = b.DeleteRangeDeferred(prefixLen+len(op.key), prefixLen+len(op.value))
 			putRowKey(d.Value, t.rows.id, op.value)
+			t.deletions += manyDeletions
 		}
 		putRowKey(d.Key, t.rows.id, op.key)
 		t.updateGaps(op.kind, d.Key)

@@ -23,6 +23,8 @@ var zeroBlock [blockSize]byte
 type frame struct {
 	Write
 	buf []byte // room for the header, then the payload
+
+	shrink bool // see Log.Shrink
 }
 
 // Write is a change on its way to the disk.

@@ -49,13 +49,12 @@ func (l *Log) rotate() error {
 func (l *Log) takeFree() (s *segment, head uint64, extra []*segment) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	idle := func(s *segment) bool { return s.seq < l.durableHead && s.readers == 0 }
-	if i := slices.IndexFunc(l.free, idle); i >= 0 {
+	if i := slices.IndexFunc(l.free, l.idleLocked); i >= 0 {
 		s = l.free[i]
 		l.free = slices.Delete(l.free, i, i+1)
 	}
 	for len(l.free) > maxFree {
-		i := slices.IndexFunc(l.free, idle)
+		i := slices.IndexFunc(l.free, l.idleLocked)
 		if i < 0 {
 			break
 		}
@@ -69,6 +68,8 @@ func (l *Log) takeFree() (s *segment, head uint64, extra []*segment) {
 	}
 	return s, head, extra
 }
+
+func (l *Log) idleLocked(s *segment) bool { return s.seq < l.durableHead && s.readers == 0 }
 
 func (l *Log) path(num int) string { return l.o.FS.PathJoin(l.dir, fileName(num)) }
 

@@ -1,9 +1,6 @@
 package raftlog
 
-import (
-	"errors"
-	"fmt"
-)
+import "errors"
 
 // frameCap bounds the payload of a frame of many records; a larger record has
 // one to itself.
@@ -61,7 +58,12 @@ func refused(err error) *Write {
 func (l *Log) write() {
 	defer close(l.ended)
 	for f := l.next(); f != nil; f = l.next() {
-		f.err = l.commit(f.buf)
+		if len(f.buf) > frameHeader {
+			f.err = l.commit(f.buf)
+		}
+		if f.shrink && f.err == nil {
+			f.err = l.shrink()
+		}
 		l.mu.Lock()
 		l.recycleLocked(f.buf)
 		l.mu.Unlock()
@@ -97,12 +99,9 @@ func (l *Log) commit(buf []byte) error {
 	}
 	err := l.commitFrame(buf)
 	if err != nil {
-		l.mu.Lock()
-		l.failed = fmt.Errorf("write raft log: %w", err)
-		err = l.failed
-		l.mu.Unlock()
+		return l.fail(err)
 	}
-	return err
+	return nil
 }
 
 func (l *Log) commitFrame(buf []byte) error {
