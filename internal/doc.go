@@ -8,6 +8,7 @@
 // # Memory, disks and the host
 //
 //	arena        pooled buffers for bulk data
+//	intake       bounds the memory of request bodies
 //	lru          a bounded map that forgets the least recently used keys
 //	stack        saves the repeated growth of a goroutine's stack
 //	idlegc       postpones the periodic garbage collection of an idle process

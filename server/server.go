@@ -15,6 +15,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/internal/egress"
 	"github.com/cairn-storage/cairn/internal/forwarded"
+	"github.com/cairn-storage/cairn/internal/intake"
 	"github.com/cairn-storage/cairn/internal/localuser"
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node"
@@ -92,6 +93,7 @@ func Start(ctx context.Context, cfg Config) (*Server, error) {
 		return nil, err
 	}
 	s := &Server{cfg: cfg, node: nodes[0], guard: guard, proxies: proxies, localUsers: localUsers, metrics: prometheus.NewRegistry(), checks: checks{nodes: cfg.Nodes}}
+	intake.SetMemory(cfg.Settings.Budgets().Bodies)
 	s.certs = map[string]*gateway.Certificate{}
 	key := s.node.ClusterKey()
 	s.iam = iam.New(cfg.Names, key)

@@ -12,6 +12,7 @@ import (
 	"github.com/cairn-storage/cairn/account/api/access"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/blockapi/catalog"
+	"github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/blockapi/volumeops"
 	"github.com/cairn-storage/cairn/internal/clustertime"
 )
@@ -59,10 +60,10 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			h.volumes.FreeBlock(buf)
 		}
 	}()
-	h.gate.Serve(w, r, func() []byte {
+	h.gate.Serve(w, r, &access.Block{Size: machine.BlockSize, Buffer: func() []byte {
 		buf = h.volumes.BlockBuffer()
 		return buf
-	}, h.answer)
+	}}, h.answer)
 }
 
 // request is one request on its way through the API.

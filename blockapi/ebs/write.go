@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/base64"
-	"encoding/json"
 	"net/http"
 
 	"github.com/cairn-storage/cairn/account/api/access"
@@ -12,6 +11,7 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/catalog"
 	"github.com/cairn-storage/cairn/blockapi/control"
 	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/internal/intake"
 )
 
 // startRequest is the body of StartSnapshot.
@@ -43,9 +43,7 @@ type startReply struct {
 
 func startSnapshot(q *request) (*access.Reply, error) {
 	var x startRequest
-	d := json.NewDecoder(bytes.NewReader(q.Body))
-	d.DisallowUnknownFields()
-	if err := d.Decode(&x); err != nil {
+	if err := intake.DecodeJSON(q.Body, &x, intake.MaxValues); err != nil {
 		return nil, invalid("INVALID_PARAMETER_VALUE", "The request body is not valid: %v", err)
 	}
 	if _, err := catalog.ParseSnapshotID(x.ParentSnapshotID); err != nil && x.ParentSnapshotID != "" {

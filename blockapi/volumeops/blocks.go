@@ -95,15 +95,14 @@ func (s *Service) PutBlock(c *caller.Caller, name string, index uint32, p []byte
 	return s.volumes.PutBlock(c.Context(), c.Scope(), x.ID, index, p)
 }
 
-// PutChunk is [control.Service.PutChunk]. read gets the chunk's buffer if the caller is allowed.
-func (s *Service) PutChunk(c *caller.Caller, name string, chunk uint32, read func([]byte) error) error {
+// PutChunk is [control.Service.PutChunk]. read is called for the chunk if the caller is allowed.
+func (s *Service) PutChunk(c *caller.Caller, name string, chunk uint32, read func() ([]byte, error)) error {
 	x, err := s.onSnapshot(c, actionPutBlock, name)
 	if err != nil {
 		return err
 	}
-	p := s.ChunkBuffer()
-	defer s.FreeBlock(p)
-	if err := read(p); err != nil {
+	p, err := read()
+	if err != nil {
 		return err
 	}
 	return s.volumes.PutChunk(c.Context(), c.Scope(), x.ID, chunk, p)

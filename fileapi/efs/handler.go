@@ -1,7 +1,6 @@
 package efs
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"io"
@@ -18,6 +17,7 @@ import (
 	"github.com/cairn-storage/cairn/account/kms"
 	"github.com/cairn-storage/cairn/fileapi/catalog"
 	"github.com/cairn-storage/cairn/fileapi/fileops"
+	"github.com/cairn-storage/cairn/internal/intake"
 )
 
 // Service is the API's name in the credential's scope.
@@ -132,9 +132,7 @@ func (o *operation) serve(q *request) (any, error) {
 
 // body reads the request's document into v. A field that is not in it is refused.
 func (q *request) body(v any) error {
-	d := json.NewDecoder(bytes.NewReader(q.Body))
-	d.DisallowUnknownFields()
-	if err := d.Decode(v); err != nil && !errors.Is(err, io.EOF) {
+	if err := intake.DecodeJSON(q.Body, v, intake.MaxValues); err != nil && !errors.Is(err, io.EOF) {
 		return bad("The request is malformed, or uses a feature that Cairn does not support: %v.", err)
 	}
 	return nil

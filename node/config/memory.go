@@ -17,6 +17,7 @@ const minMemory = 512 * mib
 type Budgets struct {
 	S3Requests int   // that run at once
 	Transfers  int64 // buffers of S3 uploads, and as much again for downloads
+	Bodies     int64 // request documents, and as much again for the data that mounts and EBS clients send
 	Selects    int64
 	Volumes    int64 // the read cache, and as much again for writes that are not in blobs yet
 	NBD        int64 // payloads of requests
@@ -30,6 +31,7 @@ func (c *Config) Budgets() Budgets {
 	return Budgets{
 		S3Requests: int(part(mib, 512, 8192)),
 		Transfers:  part(64, 32*mib, 1024*mib),
+		Bodies:     part(8, 64*mib, 1024*mib),
 		Selects:    part(8, 160*mib, 2048*mib),
 		Volumes:    part(16, 48*mib, 4096*mib),
 		NBD:        part(8, 64*mib, 1024*mib),

@@ -1,7 +1,6 @@
 package s3api
 
 import (
-	"encoding/json"
 	"errors"
 	"maps"
 	"net/http"
@@ -9,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/cairn-storage/cairn/account/audit"
+	"github.com/cairn-storage/cairn/internal/intake"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/objectapi/s3err"
 )
@@ -152,7 +152,7 @@ func (q *request) parameters() map[string]any {
 	case q.key != "" || q.form != nil || q.op.name == "DeleteObjects":
 	case q.op.name == "PutBucketPolicy":
 		var policy any
-		_ = json.Unmarshal(q.document, &policy) // one that is malformed was refused
+		_ = intake.DecodeJSON(q.document, &policy, intake.MaxValues) // one that is malformed was refused
 		all["bucketPolicy"] = policy
 	default:
 		document := audit.Document(q.document)

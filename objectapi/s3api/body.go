@@ -5,8 +5,10 @@ import (
 	"strconv"
 
 	"github.com/cairn-storage/cairn/account/iam/sigv4"
+	"github.com/cairn-storage/cairn/internal/intake"
 	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // maxXML bounds a request body that is a document. A Complete of 10,000 parts
@@ -115,11 +117,8 @@ func (q *request) readChecked(want *digests) ([]byte, error) {
 	if b.size == unknownSize {
 		return nil, s3err.New(s3err.MissingContentLength)
 	}
-	doc := make([]byte, b.size)
-	if _, err := fill(b, doc); err != nil {
-		return nil, bodyError(shortBody(err))
-	}
-	if err := expectEOF(b); err != nil {
+	doc, err := q.receive(b)
+	if err != nil {
 		return nil, err
 	}
 	hash := q.g.hasher.Start(b.size, want.algorithms()...)
@@ -130,6 +129,32 @@ func (q *request) readChecked(want *digests) ([]byte, error) {
 	}
 	q.document = doc
 	return doc, nil
+}
+
+// receive reads a document within the node's memory, which the request keeps until it ends.
+func (q *request) receive(b *body) ([]byte, error) {
+	if q.claim == nil {
+		q.claim = q.pool().Claim(q.w.ResponseWriter)
+	}
+	doc, err := q.claim.Read(q.ctx(), intake.Body{Reader: b, Size: b.size, Limit: maxXML})
+	if store.Is(err, store.KindTooLarge) {
+		return nil, errLongBody()
+	}
+	if err != nil {
+		return nil, bodyError(err)
+	}
+	return doc, q.claim.ReserveParsing(q.ctx(), len(doc))
+}
+
+func (q *request) pool() *intake.Pool {
+	if q.who == nil {
+		return intake.Anonymous
+	}
+	return intake.Documents
+}
+
+func errLongBody() error {
+	return s3err.Msg(s3err.IncompleteBody, "The body is longer than its stated length.")
 }
 
 // maxBody is the largest body of one PUT or part.

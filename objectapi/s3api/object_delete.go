@@ -14,12 +14,8 @@ import (
 	"github.com/cairn-storage/cairn/store"
 )
 
-const (
-	// maxDeletes is how many keys one DeleteObjects may name.
-	maxDeletes = 1000
-	// deleting is how many of them are deleted at a time.
-	deleting = 16
-)
+// deleting is how many keys of one DeleteObjects are deleted at a time.
+const deleting = 16
 
 // deleteObject answers DeleteObject.
 func (q *request) deleteObject() (err error) {
@@ -131,7 +127,7 @@ type deleteDocument struct {
 		Key, VersionId, ETag string
 		Size                 int64
 		LastModifiedTime     time.Time
-	}
+	} `max:"1000"`
 }
 
 func (q *request) parseDelete(doc []byte) (entries []toDelete, quiet bool, err error) {
@@ -146,7 +142,7 @@ func (q *request) parseDelete(doc []byte) (entries []toDelete, quiet bool, err e
 		}
 		e := toDelete{version: n.Trimmed("VersionId"), ifMatch: n.Trimmed("ETag")}
 		var ok bool
-		if e.key, ok = n.Value("Key"); !ok || len(entries) == maxDeletes {
+		if e.key, ok = n.Value("Key"); !ok {
 			return nil, false, s3err.New(s3err.MalformedXML)
 		}
 		e.Cond, e.err = deleteCondition(e.ifMatch, n.Trimmed("Size"), n.Trimmed("LastModifiedTime"))

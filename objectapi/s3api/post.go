@@ -1,6 +1,7 @@
 package s3api
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"net/http"
@@ -9,6 +10,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/cairn-storage/cairn/internal/intake"
 	"github.com/cairn-storage/cairn/objectapi/checksum"
 	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/objectapi/postform"
@@ -27,7 +29,10 @@ func (q *request) postObject() error {
 		return s3err.Msg(s3err.PreconditionFailed, "At least one of the pre-conditions you specified did not hold").
 			With("Condition", "Bucket POST must be of the enclosure-type multipart/form-data")
 	}
-	form, err := postform.Read(q.incoming(), boundary, maxBody+formFraming)
+	fields := intake.Anonymous.Claim(q.w.ResponseWriter).Meter(q.ctx(), q.incoming())
+	defer fields.Close()
+	form, err := postform.Read(fields, boundary, maxBody+formFraming)
+	err = cmp.Or(fields.Close(), err)
 	if err != nil {
 		return err
 	}

@@ -90,6 +90,10 @@ const sendStep = 256 << 10
 
 // send writes b. Each step of it must get through within the stall time.
 func (q *request) send(b []byte) error {
+	return q.claim.Send(func() error { return q.sendSteps(b) })
+}
+
+func (q *request) sendSteps(b []byte) error {
 	for len(b) > 0 {
 		step := b[:q.pass.Portion(min(len(b), sendStep))]
 		if err := q.pass.Wait(q.ctx(), len(step)); err != nil {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/iam/sigv4"
+	"github.com/cairn-storage/cairn/internal/intake"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
 	"github.com/cairn-storage/cairn/objectapi/machine"
 	"github.com/cairn-storage/cairn/objectapi/s3err"
@@ -34,6 +35,7 @@ type request struct {
 
 	who         *sigv4.Caller   // nil: anonymous
 	form        http.Header     // the fields of a POST, as the headers of a PUT
+	claim       *intake.Claim   // the memory of document; nil if none was read
 	document    []byte          // the body, once it has been read whole; of a POST, its tags
 	aclRequired bool            // nothing but an ACL has allowed the request
 	mfa         bool            // the caller has given a good one-time code

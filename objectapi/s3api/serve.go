@@ -34,6 +34,7 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // handle answers a request. Its only error is errCut.
 func (g *Gateway) handle(w http.ResponseWriter, r *http.Request) error {
 	q := g.newRequest(w, r)
+	defer q.releaseDocument()
 	_ = q.conn.SetWriteDeadline(time.Time{}) // the previous request left one
 	if r.ContentLength != 0 {
 		// Who reads the body moves this. net/http would wait for ever for one that nobody wants.
@@ -47,7 +48,13 @@ func (g *Gateway) handle(w http.ResponseWriter, r *http.Request) error {
 	if errors.Is(err, errCut) {
 		return err
 	}
+	q.releaseDocument()
 	return q.discardBody()
+}
+
+func (q *request) releaseDocument() {
+	q.document = nil
+	q.claim.Release()
 }
 
 // serve runs the request and answers its error, if any. It returns the error

@@ -285,7 +285,7 @@ func expectEOF(body io.Reader) error {
 	for range 100 {
 		switch n, err := body.Read(b[:]); {
 		case n > 0:
-			return s3err.Msg(s3err.IncompleteBody, "The body is longer than its stated length.")
+			return errLongBody()
 		case err == io.EOF:
 			return nil
 		case err != nil:

@@ -3,7 +3,6 @@ package s3xml
 import (
 	"bytes"
 	"encoding/xml"
-	"fmt"
 	"reflect"
 	"strings"
 
@@ -13,6 +12,7 @@ import (
 // Unmarshal reads a document with that root element into a struct that has the tags of
 // encoding/xml. It is bounded as [Parse] is, and strict: it refuses an element, an attribute or text
 // that the struct has no field for, a second element where it has room for one, and an empty number.
+// A list has at most 10,000 elements, or as many as its field's tag `max` says.
 // The error is MalformedXML, and names what was refused.
 func Unmarshal(doc []byte, root string, v any) error {
 	if _, err := parseAs(doc, root, reflect.TypeOf(v)); err != nil {
@@ -31,14 +31,12 @@ func ParseAs[T any](doc []byte, root string) (*Node, error) {
 }
 
 func parseAs(doc []byte, root string, t reflect.Type) (*Node, error) {
-	n, err := Parse(doc)
+	s := shapeOf(t)
+	n, err := parse(doc, &shape{children: map[string]*shape{root: s}})
 	if err != nil {
 		return nil, malformed(err)
 	}
-	if n.Name != root {
-		return nil, malformed(fmt.Errorf("the root is <%s>, not <%s>", n.Name, root))
-	}
-	if err := shapeOf(t).check(n); err != nil {
+	if err := s.check(n); err != nil {
 		return nil, malformed(err)
 	}
 	return n, nil

@@ -17,6 +17,8 @@ const (
 	space = " \t\r\n"
 )
 
+var errOneRoot = errors.New("xml: a document has one root element")
+
 // Node is an element. Text is its character data, joined, with references
 // resolved; white space around it is kept, because it may be part of a key.
 type Node struct {
@@ -56,14 +58,18 @@ func (n *Node) Trimmed(name string) string {
 }
 
 // Parse reads a document and returns its root element.
-func Parse(b []byte) (*Node, error) {
+func Parse(b []byte) (*Node, error) { return parse(b, nil) }
+
+// parse stops at the first element for which a document of that shape has no place. A nil shape allows any.
+func parse(b []byte, document *shape) (*Node, error) {
 	p := &parser{rest: strings.TrimPrefix(string(b), "\ufeff")}
 	top := &Node{}
+	p.open[0].shape = document
 	if err := p.content(top, 0); err != nil {
 		return nil, err
 	}
 	if len(top.Children) != 1 || strings.TrimSpace(top.Text) != "" {
-		return nil, errors.New("xml: a document has one root element")
+		return nil, errOneRoot
 	}
 	return top.Children[0], nil
 }
@@ -71,6 +77,38 @@ func Parse(b []byte) (*Node, error) {
 type parser struct {
 	rest     string
 	elements int
+	open     [maxDepth + 1]struct { // the elements that are being read, by depth
+		shape *shape
+		seen  map[*shape]int // its children so far
+	}
+}
+
+// admit counts an element among its siblings, and makes it the open one of the next depth.
+func (p *parser) admit(parent *Node, name string, depth int) error {
+	outer, inner := &p.open[depth], &p.open[depth+1]
+	inner.shape = nil
+	clear(inner.seen)
+	if outer.shape == nil || outer.shape.content == opaque {
+		return nil
+	}
+	inner.shape = outer.shape.children[name]
+	if outer.seen == nil {
+		outer.seen = map[*shape]int{}
+	}
+	outer.seen[inner.shape]++
+	switch count := outer.seen[inner.shape]; {
+	case depth == 0 && count > 1:
+		return errOneRoot
+	case depth == 0 && inner.shape == nil:
+		return fmt.Errorf("the root is <%s>, not <%s>", name, outer.shape.only())
+	case inner.shape == nil:
+		return fmt.Errorf("<%s> cannot contain <%s>", parent.Name, name)
+	case count <= inner.shape.most:
+		return nil
+	case inner.shape.most == 1:
+		return fmt.Errorf("<%s> can contain only one <%s>", parent.Name, name)
+	}
+	return fmt.Errorf("<%s> can contain at most %d <%s>", parent.Name, inner.shape.most, name)
 }
 
 // content reads what stands in an element up to its end tag, which is read too.
@@ -151,6 +189,10 @@ func (p *parser) element(parent *Node, depth int) error {
 	n := &Node{Name: localName(name), Attrs: attributeNames(body[len(name):])}
 	if len(n.Attrs) > maxAttrs {
 		return fmt.Errorf("xml: <%s> has too many attributes", n.Name)
+	}
+	err := p.admit(parent, n.Name, depth)
+	if err != nil {
+		return err
 	}
 	parent.Children = append(parent.Children, n)
 	if empty {

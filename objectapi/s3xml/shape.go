@@ -5,6 +5,7 @@ import (
 	"encoding"
 	"encoding/xml"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strconv"
@@ -14,10 +15,13 @@ import (
 // shape is what an element may contain, as the tags of encoding/xml declare it.
 type shape struct {
 	content  content
-	repeats  bool
+	most     int // how often it may occur in its parent
 	attrs    []string
 	children map[string]*shape
 }
+
+// maxRepeats bounds a list whose field has no tag `max`. An upload has that many parts.
+const maxRepeats = 10_000
 
 type content uint8
 
@@ -31,9 +35,11 @@ const (
 )
 
 func shapeOf(t reflect.Type) *shape {
-	s := &shape{}
+	s := &shape{most: 1}
 	for t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice {
-		s.repeats = s.repeats || t.Kind() == reflect.Slice
+		if t.Kind() == reflect.Slice {
+			s.most = maxRepeats
+		}
 		t = t.Elem()
 	}
 	switch p := reflect.PointerTo(t); {
@@ -63,7 +69,10 @@ func (s *shape) addField(f reflect.StructField) {
 	case slices.Contains(strings.Split(options, ","), "attr"):
 		s.attrs = append(s.attrs, path)
 	default:
-		s.add(path, shapeOf(f.Type))
+		child := shapeOf(f.Type)
+		most, _ := strconv.Atoi(f.Tag.Get("max")) // 0 without the tag
+		child.most = cmp.Or(most, child.most)
+		s.add(path, child)
 	}
 }
 
@@ -78,12 +87,16 @@ func (s *shape) add(path string, leaf *shape) {
 		return
 	}
 	if s.children[name] == nil {
-		s.children[name] = &shape{}
+		s.children[name] = &shape{most: 1}
 	}
 	s.children[name].add(rest, leaf)
 }
 
-// check returns an error that names the first part of n for which the shape has no place.
+// only returns the name of the shape's only child.
+func (s *shape) only() string { return slices.Collect(maps.Keys(s.children))[0] }
+
+// check returns an error that names the first attribute or text in n for which the shape has no place.
+// The parser has checked the elements.
 func (s *shape) check(n *Node) error {
 	if s.content == opaque {
 		return nil
@@ -122,14 +135,7 @@ func fails[T any](_ T, err error) bool { return err != nil }
 
 func (s *shape) checkChildren(n *Node) error {
 	for _, c := range n.Children {
-		child := s.children[c.Name]
-		switch {
-		case child == nil:
-			return fmt.Errorf("<%s> cannot contain <%s>", n.Name, c.Name)
-		case !child.repeats && n.Child(c.Name) != c:
-			return fmt.Errorf("<%s> can contain only one <%s>", n.Name, c.Name)
-		}
-		if err := child.check(c); err != nil {
+		if err := s.children[c.Name].check(c); err != nil {
 			return err
 		}
 	}

@@ -1,14 +1,13 @@
 package admin
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/intake"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -118,20 +117,16 @@ const maxBody = 64 << 10
 // readBody decodes a request's JSON. Unknown fields are refused: a typing
 // mistake must not be taken for a default.
 func readBody(r *http.Request, v any) error {
-	b, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, maxBody))
+	b, err := readDocument(r, maxBody)
 	if err != nil {
-		return &store.Error{Op: "read request", Kind: store.KindInvalid, Err: err}
+		return err
 	}
 	if len(b) == 0 {
 		return nil
 	}
-	d := json.NewDecoder(bytes.NewReader(b))
-	d.DisallowUnknownFields()
-	if err := d.Decode(v); err != nil {
+	if err := intake.DecodeJSON(b, v, intake.MaxValues); err != nil {
 		return &store.Error{Op: "read request", Kind: store.KindInvalid, Err: fmt.Errorf("JSON: %w", err)}
 	}
-	if rec, ok := r.Context().Value(recordingKey{}).(*recording); ok {
-		rec.body = v
-	}
+	recordingOf(r).body = v
 	return nil
 }

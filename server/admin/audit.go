@@ -12,6 +12,7 @@ import (
 	"github.com/cairn-storage/cairn/account/audit/history"
 	"github.com/cairn-storage/cairn/account/caller"
 	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/internal/intake"
 	"github.com/cairn-storage/cairn/server/manage"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -26,6 +27,7 @@ type recording struct {
 	late     *confirmedBody // nil: the body had arrived by then
 	caller   *caller.Caller // nil until the request is authenticated
 	names    *manage.Names  // if set, it decides which names the response has
+	claim    *intake.Claim  // the memory of the body; nil if none was read
 	body     any            // as readBody has decoded it
 }
 
@@ -47,6 +49,7 @@ func (s *Server) audited(routes router) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		rec := &recording{ResponseWriter: w}
 		r = r.WithContext(context.WithValue(r.Context(), recordingKey{}, rec))
+		defer func() { rec.claim.Release() }()
 		guarded.ServeHTTP(rec, r)
 		a, c := s.current.Load().audit, &rec.call // the audit may have started during the call
 		if rec.caller != nil && !rec.caller.Proceeded() && rec.denied {

@@ -16,6 +16,7 @@ import (
 	"github.com/cairn-storage/cairn/account/iam/sigv4"
 	"github.com/cairn-storage/cairn/internal/clustertime"
 	"github.com/cairn-storage/cairn/internal/forwarded"
+	"github.com/cairn-storage/cairn/internal/intake"
 	"github.com/cairn-storage/cairn/internal/uri"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -58,7 +59,9 @@ func (a *authenticator) authenticate(r *http.Request, g gate, call *audit.Call) 
 		return nil
 	case strings.HasPrefix(header, "AWS4-"):
 		// The body comes first, or a client could hold it back until its key is revoked.
-		body, err := peekBody(r, maxBody+1)
+		claim := intake.Anonymous.Claim(recordingOf(r))
+		defer claim.Release()
+		body, err := peekBody(r, claim, maxBody+1)
 		if err != nil {
 			return err
 		}

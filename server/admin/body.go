@@ -12,6 +12,7 @@ import (
 
 	"github.com/cairn-storage/cairn/account/audit"
 	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/internal/intake"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -80,16 +81,33 @@ func bodyError(err error) error {
 	return store.Errorf(store.KindInvalid, "read request", "%w", err)
 }
 
-// peekBody returns up to limit bytes of the body, and leaves all of it for the next reader.
-func peekBody(r *http.Request, limit int64) ([]byte, error) {
-	if r.Body == nil {
-		r.Body = http.NoBody
+// readDocument returns a body of at most limit bytes, with memory to parse it until the request ends.
+// It reads to the end; see [confirmedBody].
+func readDocument(r *http.Request, limit int64) ([]byte, error) {
+	rec := recordingOf(r)
+	if rec.claim == nil {
+		rec.claim = intake.Documents.Claim(rec)
 	}
-	b, err := io.ReadAll(io.LimitReader(r.Body, limit))
-	r.Body = io.NopCloser(io.MultiReader(bytes.NewReader(b), r.Body))
+	doc, err := rec.claim.Read(r.Context(), intake.Body{Reader: r.Body, Size: -1, Limit: limit})
+	if store.Is(err, store.KindTooLarge) {
+		err = &http.MaxBytesError{Limit: limit}
+	}
 	if err != nil {
 		return nil, bodyError(err)
 	}
+	return doc, rec.claim.ReserveParsing(r.Context(), len(doc))
+}
+
+// peekBody returns up to limit bytes of the body, and leaves all of it for the next reader.
+func peekBody(r *http.Request, claim *intake.Claim, limit int64) ([]byte, error) {
+	if r.Body == nil {
+		r.Body = http.NoBody
+	}
+	b, err := claim.Read(r.Context(), intake.Body{Reader: io.LimitReader(r.Body, limit), Size: -1, Limit: limit})
+	if err != nil {
+		return nil, bodyError(err)
+	}
+	r.Body = io.NopCloser(io.MultiReader(bytes.NewReader(b), r.Body))
 	return b, nil
 }
 

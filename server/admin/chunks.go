@@ -3,13 +3,13 @@ package admin
 import (
 	"fmt"
 	"hash/crc32"
-	"io"
 	"net/http"
 	"strconv"
 
 	"github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/blockapi/volumeops"
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/intake"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -82,20 +82,29 @@ func putChunk(volumes *volumeops.Service, r request) error {
 	if err != nil {
 		return err
 	}
-	return volumes.PutChunk(r.by, r.PathValue("id"), chunk, func(p []byte) error {
-		if _, err := io.ReadFull(r.Body, p); err != nil {
-			return bodyError(err)
+	const chunkSize = client.BlocksPerChunk * client.BlockSize
+	var buf []byte
+	claim := intake.Payloads.Claim(recordingOf(r.Request))
+	defer claim.Release()
+	defer func() {
+		if buf != nil {
+			volumes.FreeBlock(buf)
 		}
-		more, err := peekBody(r.Request, 1) // to its end; see [confirmedBody]
-		if err != nil {
-			return err
+	}()
+	body := intake.Body{Reader: r.Body, Size: chunkSize, Limit: chunkSize, Buffer: func() []byte {
+		buf = volumes.ChunkBuffer()
+		return buf
+	}}
+	return volumes.PutChunk(r.by, r.PathValue("id"), chunk, func() ([]byte, error) {
+		p, err := claim.Read(r.Context(), body) // to its end; see [confirmedBody]
+		switch {
+		case store.Is(err, store.KindTooLarge):
+			return nil, store.Errorf(store.KindInvalid, "read chunk", "a chunk has %d bytes, and this one has more", chunkSize)
+		case err != nil:
+			return nil, bodyError(err)
+		case Checksum(p) != r.Header.Get(ChecksumHeader):
+			return nil, store.Errorf(store.KindInvalid, "read chunk", "the data does not match its checksum; send the chunk again")
 		}
-		if len(more) > 0 {
-			return store.Errorf(store.KindInvalid, "read chunk", "a chunk has %d bytes, and this one has more", len(p))
-		}
-		if Checksum(p) != r.Header.Get(ChecksumHeader) {
-			return store.Errorf(store.KindInvalid, "read chunk", "the data does not match its checksum; send the chunk again")
-		}
-		return nil
+		return p, nil
 	})
 }

@@ -1,8 +1,6 @@
 package admin
 
 import (
-	"bytes"
-	"encoding/json"
 	"fmt"
 	"io"
 	"maps"
@@ -10,24 +8,26 @@ import (
 	"net/url"
 
 	"github.com/cairn-storage/cairn/client"
+	"github.com/cairn-storage/cairn/internal/intake"
 	"github.com/cairn-storage/cairn/server/gateway"
 	"github.com/cairn-storage/cairn/server/manage"
 	"github.com/cairn-storage/cairn/store"
 )
 
-// maxIAMImport bounds the body of an import, in bytes.
-const maxIAMImport = 32 << 20
+// Bounds of an import's body.
+const (
+	maxIAMImport = 32 << 20 // bytes
+	maxIAMValues = 2_000_000
+)
 
 // importUsers does not use readBody, which would put thousands of users into one audit record.
 func importUsers(h *manage.Migration, r request) (any, error) {
 	var req client.ImportIAMRequest
-	body, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, maxIAMImport)) // to its end; see [confirmedBody]
+	body, err := readDocument(r.Request, maxIAMImport)
 	if err != nil {
-		return nil, bodyError(err)
+		return nil, err
 	}
-	d := json.NewDecoder(bytes.NewReader(body))
-	d.DisallowUnknownFields()
-	if err := d.Decode(&req); err != nil {
+	if err := intake.DecodeJSON(body, &req, maxIAMValues); err != nil {
 		return nil, &store.Error{Op: "read request", Kind: store.KindInvalid, Err: fmt.Errorf("JSON: %w", err)}
 	}
 	recordingOf(r.Request).body = manage.SummaryOf(&req)

@@ -1,16 +1,20 @@
 package console
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
+	"io"
 	"net/http"
 	"net/url"
 	"strings"
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/internal/intake"
 	"github.com/cairn-storage/cairn/server/console/ui"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (
@@ -58,7 +62,7 @@ func form(path string, build func(*visit) (*action, error)) Route {
 	return Route{Methods: []string{http.MethodGet, http.MethodPost}, Path: path, serve: func(v *visit) error {
 		var values url.Values
 		if v.r.Method == http.MethodPost {
-			if err := readForm(v.w, v.r); err != nil {
+			if err := readForm(v.w, v.r, intake.Documents); err != nil {
 				return err
 			}
 			values = when(!v.r.PostForm.Has("selecting"), v.r.PostForm) // a listing only asks for the form
@@ -72,15 +76,25 @@ func form(path string, build func(*visit) (*action, error)) Route {
 	}}
 }
 
-func readForm(w http.ResponseWriter, r *http.Request) error {
+// readForm parses the request's form within the memory of a pool.
+func readForm(w http.ResponseWriter, r *http.Request, pool *intake.Pool) error {
 	conn := http.NewResponseController(w)
 	_ = conn.SetReadDeadline(time.Now().Add(stallTime))
-	r.Body = http.MaxBytesReader(w, r.Body, maxForm)
-	if err := r.ParseForm(); err != nil {
+	claim := pool.Claim(w)
+	defer claim.Release()
+	form, err := claim.Read(r.Context(), intake.Body{Reader: r.Body, Size: r.ContentLength, Limit: maxForm})
+	if err == nil {
+		_ = conn.SetReadDeadline(time.Time{})
+		err = claim.ReserveParsing(r.Context(), len(form))
+	}
+	if err == nil {
+		r.Body = io.NopCloser(bytes.NewReader(form))
+		err = r.ParseForm()
+	}
+	if err != nil && !store.Is(err, store.KindUnavailable) {
 		return invalid("The form cannot be read, or has more than %d KiB. Go back and shorten it.", maxForm>>10)
 	}
-	_ = conn.SetReadDeadline(time.Time{})
-	return nil
+	return err
 }
 
 // perform shows the form if values is nil, and otherwise previews or runs it.

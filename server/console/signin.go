@@ -17,6 +17,7 @@ import (
 	"github.com/cairn-storage/cairn/account/audit"
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/internal/intake"
 	"github.com/cairn-storage/cairn/server/console/session"
 	"github.com/cairn-storage/cairn/server/console/ui"
 	"github.com/cairn-storage/cairn/store"
@@ -172,7 +173,7 @@ func (c *Console) signIn(w http.ResponseWriter, r *http.Request, next string, at
 }
 
 func (c *Console) signInWithKey(w http.ResponseWriter, r *http.Request) {
-	if err := readForm(w, r); err != nil {
+	if err := readForm(w, r, intake.Anonymous); err != nil {
 		c.signInPage(w, r, err)
 		return
 	}

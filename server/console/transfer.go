@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"io"
 	"mime"
 	"net/http"
@@ -15,6 +14,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+
+	"github.com/cairn-storage/cairn/internal/intake"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // passiveTypes are the media types that a browser shows without running anything in the page's
@@ -185,8 +187,13 @@ func (o object) store(uploadID string) (etag string, err error) {
 
 func (o object) complete(uploadID string) error {
 	var etags []string
-	list, err := io.ReadAll(io.LimitReader(paced{o.visit}, maxPartList))
-	if err != nil || json.Unmarshal(list, &etags) != nil {
+	claim := intake.Documents.Claim(o.w)
+	defer claim.Release()
+	list, err := claim.Read(o.ctx, intake.Body{Reader: paced{o.visit}, Size: o.r.ContentLength, Limit: maxPartList})
+	if store.Is(err, store.KindUnavailable) {
+		return err
+	}
+	if err != nil || intake.DecodeJSON(list, &etags, intake.MaxValues) != nil {
 		return invalid("The list of parts cannot be read.")
 	}
 	parts := &types.CompletedMultipartUpload{}

@@ -18,6 +18,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
+	"github.com/cairn-storage/cairn/internal/intake"
 	"github.com/cairn-storage/cairn/server/console/ui"
 )
 
@@ -72,7 +73,7 @@ func zipRoute(path string, gather func(v *visit, keys []string) ([]member, error
 			return invalid("A folder’s prefix ends with a slash.")
 		}
 		if v.r.Method == http.MethodPost {
-			if err := readForm(v.w, v.r); err != nil {
+			if err := readForm(v.w, v.r, intake.Documents); err != nil {
 				return err
 			}
 			s, err := v.selection()

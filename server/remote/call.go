@@ -2,13 +2,14 @@ package remote
 
 import (
 	"encoding/binary"
-	"io"
 	"net/http"
 	"strconv"
 	"time"
 
+	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cairn-storage/cairn/internal/intake"
 	"github.com/cairn-storage/cairn/remote/protocol"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -21,26 +22,33 @@ type call struct {
 	left     int64 // bytes of the body that were not read; negative: unknown
 	peeked   []byte
 	conn     *http.ResponseController
+	claim    *intake.Claim // the memory of the head, and of a command or query
 	answered bool
 	waits    bool // the query waits until there is something to be told
 }
 
 func newCall(w http.ResponseWriter, r *http.Request) *call {
-	return &call{w: w, request: r, left: r.ContentLength, conn: http.NewResponseController(w)}
+	return &call{w: w, request: r, left: r.ContentLength, conn: http.NewResponseController(w), claim: intake.Documents.Claim(w)}
 }
 
 // head reads the request's head. What is left is the tail.
 func (c *call) head(m proto.Message) error {
-	var n [protocol.HeadPrefix]byte
-	if err := c.read(n[:]); err != nil {
+	prefix, err := c.receive(c.request.Context(), c.claim, protocol.HeadPrefix, nil)
+	if err != nil {
 		return err
 	}
-	size := binary.BigEndian.Uint32(n[:])
+	size := binary.BigEndian.Uint32(prefix)
 	if size > protocol.MaxHead {
 		return store.Errorf(store.KindTooLarge, "read call", "a header of %d bytes; at most %d are allowed", size, protocol.MaxHead)
 	}
-	b := make([]byte, size)
-	if err := c.read(b); err != nil {
+	b, err := c.receive(c.request.Context(), c.claim, int64(size), nil)
+	if err != nil {
+		return err
+	}
+	if hasMoreFields(b, intake.MaxValues) {
+		return store.Errorf(store.KindTooLarge, "read call", "a header of more than %d fields", intake.MaxValues)
+	}
+	if err := c.claim.ReserveParsing(c.request.Context(), len(b)); err != nil {
 		return err
 	}
 	if err := proto.Unmarshal(b, m); err != nil {
@@ -49,32 +57,22 @@ func (c *call) head(m proto.Message) error {
 	return nil
 }
 
-// read fills b. The deadline is lifted behind it: net/http reads on, to learn when
-// the client goes away.
-func (c *call) read(b []byte) error {
-	if int64(len(b)) > c.left {
-		return store.Errorf(store.KindInvalid, "read call", "%d bytes are left, not %d", c.left, len(b))
+// hasMoreFields reports whether an encoded message has more than limit fields.
+func hasMoreFields(message []byte, limit int) bool {
+	for ; limit >= 0 && len(message) > limit; limit-- {
+		_, _, n := protowire.ConsumeField(message)
+		if n < 0 {
+			return false // decoding reports it
+		}
+		message = message[n:]
 	}
-	known := copy(b, c.peeked)
-	c.peeked = c.peeked[known:]
-	err := c.conn.SetReadDeadline(time.Now().Add(protocol.TransferTime(len(b))))
-	if err == nil {
-		_, err = io.ReadFull(c.request.Body, b[known:])
-	}
-	if err == nil {
-		c.left -= int64(len(b))
-		err = c.conn.SetReadDeadline(time.Time{})
-	}
-	if err != nil {
-		return store.Errorf(store.KindTimeout, "read call", "%w", err)
-	}
-	return nil
+	return limit < 0
 }
 
 // peek returns n bytes that the next read has again.
 func (c *call) peek(n int) ([]byte, error) {
-	b := make([]byte, n)
-	if err := c.read(b); err != nil {
+	b, err := c.receive(c.request.Context(), c.claim, int64(n), nil)
+	if err != nil {
 		return nil, err
 	}
 	c.left, c.peeked = c.left+int64(n), b

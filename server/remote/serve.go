@@ -97,21 +97,12 @@ func refuse(op string, err error) error {
 	return &store.Error{Op: op, Kind: store.KindDenied, Reason: string(bad.Code), Hint: hint}
 }
 
-// take reads the rest of a call into memory that room bounds; release gives it back.
-func (s *Server) take(ctx context.Context, c *call) (b []byte, release func(), err error) {
-	n := c.left
-	if n < 0 || n > protocol.MaxCommand {
-		return nil, nil, store.Errorf(store.KindTooLarge, "read call", "%d bytes; %d are allowed", n, protocol.MaxCommand)
+// take reads the rest of a call, which is a command or a query.
+func (c *call) take(ctx context.Context) ([]byte, error) {
+	if c.left < 0 || c.left > protocol.MaxCommand {
+		return nil, store.Errorf(store.KindTooLarge, "read call", "%d bytes; %d are allowed", c.left, protocol.MaxCommand)
 	}
-	if err := s.commands.Acquire(ctx, n); err != nil {
-		return nil, nil, busy(err)
-	}
-	b = make([]byte, n)
-	if err := c.read(b); err != nil {
-		s.commands.Release(n)
-		return nil, nil, err
-	}
-	return b, func() { s.commands.Release(n) }, nil
+	return c.receive(ctx, c.claim, c.left, nil)
 }
 
 // busy is the error of a call that found no room in time. It had no effect.
@@ -142,11 +133,10 @@ func (s *Server) do(ctx context.Context, c *call, v *session) error {
 		return err
 	}
 	defer end()
-	cmd, release, err := s.take(ctx, c)
+	cmd, err := c.take(ctx)
 	if err != nil {
 		return err
 	}
-	defer release()
 	if v, err = s.review(ctx, c); err != nil {
 		return err
 	}
@@ -177,11 +167,10 @@ func (s *Server) ask(ctx context.Context, c *call, v *session) error {
 	if err := c.head(&q); err != nil {
 		return err
 	}
-	query, release, err := s.take(ctx, c)
+	query, err := c.take(ctx)
 	if err != nil {
 		return err
 	}
-	defer release()
 	if v, err = s.review(ctx, c); err != nil {
 		return err
 	}

@@ -31,13 +31,19 @@ func (s *Server) put(ctx context.Context, c *call, v *session) error {
 		return err
 	}
 	defer end()
-	if err := s.payloads.Acquire(ctx, n); err != nil {
-		return busy(err)
-	}
-	defer s.payloads.Release(n)
-	b := s.cfg.Store.Buffer(int(n))
-	defer s.cfg.Store.FreeBuffer(b)
-	if err := c.read(b); err != nil {
+	claim := s.uploads.Claim(c.w)
+	defer claim.Release()
+	var buffer []byte
+	defer func() {
+		if buffer != nil {
+			s.cfg.Store.FreeBuffer(buffer)
+		}
+	}()
+	b, err := c.receive(ctx, claim, n, func() []byte {
+		buffer = s.cfg.Store.Buffer(int(n))
+		return buffer
+	})
+	if err != nil {
 		return err
 	}
 	s.metrics.received.Add(float64(n))
@@ -77,10 +83,10 @@ func (s *Server) get(ctx context.Context, c *call, v *session) error {
 		return err
 	}
 	defer end()
-	if err := s.payloads.Acquire(ctx, int64(q.N)); err != nil {
+	if err := s.downloads.Acquire(ctx, int64(q.N)); err != nil {
 		return busy(err)
 	}
-	defer s.payloads.Release(int64(q.N))
+	defer s.downloads.Release(int64(q.N))
 	if _, err := s.review(ctx, c); err != nil {
 		return err
 	}

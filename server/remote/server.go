@@ -21,6 +21,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/qos"
 	"github.com/cairn-storage/cairn/fileapi/traffic"
 	"github.com/cairn-storage/cairn/internal/forwarded"
+	"github.com/cairn-storage/cairn/internal/intake"
 	"github.com/cairn-storage/cairn/internal/listen"
 	"github.com/cairn-storage/cairn/internal/sockio"
 	"github.com/cairn-storage/cairn/remote/protocol"
@@ -58,10 +59,8 @@ const (
 
 	maxHTTPHeader = 8<<10 + iam.MaxToken
 
-	// maxPayloads and maxCommands bound the memory of all calls, in bytes: blobs on
-	// their way, and commands and queries, which must not wait for them.
-	maxPayloads = 16 * store.MaxBlob
-	maxCommands = 64 * protocol.MaxCommand
+	// maxDownloads bounds the memory of the blobs that are on their way to clients, in bytes.
+	maxDownloads = 16 * store.MaxBlob
 )
 
 // Server serves clients at an address of its own.
@@ -69,19 +68,19 @@ type Server struct {
 	// Traffic is what mounts have moved through this server.
 	Traffic traffic.Counter
 
-	cfg      Config
-	seals    seals
-	signers  *sigv4.Authenticator
-	guard    *guard.Guard
-	limits   *qos.Limits
-	reviews  reviews
-	recorded recorded
-	owners   owners
-	readings readings
-	reaping  reaping
-	payloads *semaphore.Weighted
-	commands *semaphore.Weighted
-	metrics  *metrics
+	cfg       Config
+	seals     seals
+	signers   *sigv4.Authenticator
+	guard     *guard.Guard
+	limits    *qos.Limits
+	reviews   reviews
+	recorded  recorded
+	owners    owners
+	readings  readings
+	reaping   reaping
+	uploads   *intake.Pool
+	downloads *semaphore.Weighted
+	metrics   *metrics
 
 	http     *http.Server
 	listener net.Listener
@@ -112,7 +111,7 @@ func Start(cfg Config) (*Server, error) {
 func newServer(cfg Config) *Server {
 	s := &Server{
 		cfg: cfg, seals: newSeals(cfg.Key), signers: sigv4.NewAuthenticator(cfg.Users, cfg.Region, protocol.Service),
-		payloads: semaphore.NewWeighted(maxPayloads), commands: semaphore.NewWeighted(maxCommands),
+		uploads: intake.Payloads, downloads: semaphore.NewWeighted(maxDownloads),
 		guard: guard.New(cfg.Store, cfg.Users, cfg.Region, cfg.Clock, cfg.Logger), limits: qos.New(cfg.Store, cfg.Logger), metrics: newMetrics(),
 	}
 	s.owners.find, s.reaping.rows, s.reaping.by = cfg.Store.Owner, cfg.Store, map[store.NS]*sharedReap{}
@@ -177,6 +176,7 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, ended func(time.
 	ctx, cancel := context.WithTimeout(r.Context(), callTime)
 	defer cancel()
 	began, c := time.Now(), newCall(w, r)
+	defer c.claim.Release()
 	err := serve(ctx, c)
 	if err != nil {
 		c.fail(err)

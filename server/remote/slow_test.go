@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/fileapi/guard"
+	"github.com/cairn-storage/cairn/internal/intake"
 	"github.com/cairn-storage/cairn/remote/protocol"
 	"github.com/cairn-storage/cairn/store"
 	"github.com/cairn-storage/cairn/store/memstore"
@@ -41,10 +42,11 @@ func (p *pipes) Addr() net.Addr { return &net.TCPAddr{} }
 
 // stalls runs many clients who begin a call and go no further, and returns what the
 // server has given up after the time that their call may take.
-func stalls(t *testing.T, begin func(c net.Conn, token string, p store.Placed)) {
+func stalls(t *testing.T, whileStalled func(*testing.T, *Server), begin func(c net.Conn, token string, p store.Placed)) {
 	synctest.Test(t, func(t *testing.T) {
 		c, st := inMemory(t)
 		s := newServer(c.config(st))
+		s.uploads = intake.NewPool(maxDownloads)
 		l := &pipes{make(chan net.Conn), make(chan struct{})}
 		served := make(chan error, 1)
 		go func() { served <- s.http.Serve(l) }()
@@ -56,7 +58,7 @@ func stalls(t *testing.T, begin func(c net.Conn, token string, p store.Placed)) 
 		require.NoError(t, err)
 		p, err := st.Put(t.Context(), store.Owner{NS: v.FS}, store.ClassStandard, make([]byte, store.MaxBlob))
 		require.NoError(t, err)
-		const clients = 2 * maxPayloads / store.MaxBlob
+		const clients = 2 * maxDownloads / store.MaxBlob
 		var ends []net.Conn
 		for range clients {
 			near, far := net.Pipe()
@@ -65,11 +67,12 @@ func stalls(t *testing.T, begin func(c net.Conn, token string, p store.Placed)) 
 			ends = append(ends, near)
 		}
 		synctest.Wait()
-		require.False(t, s.payloads.TryAcquire(1), "they take all the room there is")
+		whileStalled(t, s)
 
 		time.Sleep(2*protocol.TransferTime(store.MaxBlob) + time.Second)
 		synctest.Wait()
-		require.True(t, s.payloads.TryAcquire(maxPayloads), "and are hung up on")
+		require.True(t, s.downloads.TryAcquire(maxDownloads), "they are hung up on")
+		require.Zero(t, s.uploads.Used())
 		for _, near := range ends {
 			_, err := io.Copy(io.Discard, near)
 			require.NoError(t, err)
@@ -80,13 +83,19 @@ func stalls(t *testing.T, begin func(c net.Conn, token string, p store.Placed)) 
 }
 
 func TestWhoSendsNothingIsHungUpOn(t *testing.T) {
-	stalls(t, func(c net.Conn, token string, _ store.Placed) {
+	half := func(t *testing.T, s *Server) {
+		require.EqualValues(t, maxDownloads/2, s.uploads.Used(), "they leave room for others")
+	}
+	stalls(t, half, func(c net.Conn, token string, _ store.Placed) {
 		fmt.Fprintf(c, "POST %s HTTP/1.1\r\nHost: x\r\nAuthorization: %s\r\nContent-Length: %d\r\n\r\n\x00\x00\x00\x00some", protocol.PathPut, token, protocol.HeadPrefix+store.MaxBlob)
 	})
 }
 
 func TestWhoTakesNothingIsHungUpOn(t *testing.T) {
-	stalls(t, func(c net.Conn, token string, p store.Placed) {
+	all := func(t *testing.T, s *Server) {
+		require.False(t, s.downloads.TryAcquire(1), "they take all the room there is")
+	}
+	stalls(t, all, func(c net.Conn, token string, p store.Placed) {
 		head, _ := protocol.EncodeHead(protocol.GetOf(p.Ref, 0, int(p.Len)))
 		fmt.Fprintf(c, "POST %s HTTP/1.1\r\nHost: x\r\nAuthorization: %s\r\nContent-Length: %d\r\n\r\n%s", protocol.PathGet, token, len(head), head)
 	})

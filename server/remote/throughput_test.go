@@ -141,8 +141,7 @@ func TestWaitingForThroughput(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 		synctest.Wait()
-		require.True(t, s.payloads.TryAcquire(maxPayloads), "who waits takes no memory")
-		s.payloads.Release(maxPayloads)
+		require.Zero(t, s.uploads.Used(), "who waits takes no memory")
 		require.NoError(t, write(t.Context(), free, store.MaxBlob))
 		require.Equal(t, time.Second, time.Since(began), "another filesystem notices nothing")
 		writers.Wait()

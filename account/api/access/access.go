@@ -1,8 +1,8 @@
 // Package access lets signed requests in and answers out: what the APIs of EC2, EBS and
 // EFS have in common before they look at what is asked, and after.
 //
-// A [Gate] reads a request's body whole, within bounds of size, time and number,
-// and verifies its signature. Only then is it answered. Who names no access key that
+// A [Gate] reads a request's body whole, within bounds of size, time and memory, and verifies
+// its signature. Only then does it take one of the places of running requests. Who names no access key that
 // exists is refused before the body is read, and takes neither memory nor a place from
 // others. Every request ends in one line of the log and in the metrics, whatever became
 // of it.
@@ -22,6 +22,7 @@ import (
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/iam/sigv4"
 	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/internal/intake"
 	"github.com/cairn-storage/cairn/internal/uri"
 )
 
@@ -96,6 +97,7 @@ type Request struct {
 	Body   []byte
 	Sum    [sha256.Size]byte // of the body
 	path   string            // as it was sent
+	claim  *intake.Claim     // the memory of Body
 
 	// What was asked and answered, as far as the protocol got in decoding it.
 	Operation     string
@@ -114,19 +116,50 @@ type Reply struct {
 	Done      func() // if not nil, called when Body is not needed any more
 }
 
-// Serve reads a request, has it answered, and sends the answer. The body must fit
-// into what buffer returns; if that is nil, it is a document of at most 1 MiB. A request
-// that is not let in is given to answer with the reason: a [*sigv4.Error], or a
-// [*store.Error].
-func (g *Gate) Serve(w http.ResponseWriter, r *http.Request, buffer func() []byte, answer func(*Request, error) *Reply) {
+// Block describes a body that is data, not a document.
+type Block struct {
+	Size   int64         // at most
+	Buffer func() []byte // see [intake.Body]
+}
+
+// admit reads the request's body and, unless it is a guest's, verifies its signature.
+func (g *Gate) admit(q *Request, w http.ResponseWriter, block *Block) (guest bool, err error) {
+	conn := http.NewResponseController(w)
+	_ = conn.SetReadDeadline(time.Now().Add(bodyTime)) // after an error the server may read what is left
+	err = g.recognize(q)
+	guest = g.cfg.Anonymous && err == sigv4.ErrNotSigned
+	pool, limit := intake.Documents, int64(maxDocument)
+	switch {
+	case guest:
+		pool, limit = intake.Anonymous, maxGuestBody
+	case err != nil:
+		return false, err
+	case block != nil:
+		pool = intake.Payloads
+	}
+	q.claim = pool.Claim(w)
+	err = q.receive(conn, limit, block)
+	if err == nil && !guest {
+		err = g.identify(q)
+	}
+	if err == nil && block == nil {
+		err = q.claim.ReserveParsing(q.Context(), len(q.Body))
+	}
+	return guest, err
+}
+
+// Serve reads a request, has it answered, and sends the answer. If block is nil, the body is
+// a document of at most 1 MiB. A request that is not let in is given to answer with the
+// reason: a [*sigv4.Error], or a [*store.Error].
+func (g *Gate) Serve(w http.ResponseWriter, r *http.Request, block *Block, answer func(*Request, error) *Reply) {
 	began := time.Now()
 	q := &Request{Request: r, ID: uuid.New().String(), Origin: iam.OriginOf(r, g.cfg.Region, clustertime.Now())}
+	defer func() { q.claim.Release() }()
 	conn := http.NewResponseController(w)
-	err, slots, leave := g.recognize(q), g.slots, func() {}
-	guest := g.cfg.Anonymous && err == sigv4.ErrNotSigned
-	if guest { // its body comes first, or anybody could hold all places by sending slowly
-		r.Body = http.MaxBytesReader(w, r.Body, maxGuestBody)
-		err, slots = q.receive(conn, buffer), g.guests
+	guest, err := g.admit(q, w, block)
+	slots, leave := g.slots, func() {}
+	if guest {
+		slots = g.guests
 	}
 	if err == nil {
 		select {
@@ -136,14 +169,6 @@ func (g *Gate) Serve(w http.ResponseWriter, r *http.Request, buffer func() []byt
 		case <-r.Context().Done():
 			return
 		}
-	} else {
-		_ = conn.SetReadDeadline(time.Now().Add(bodyTime)) // the server may read what is left
-	}
-	if err == nil && !guest {
-		err = q.receive(conn, buffer)
-	}
-	if err == nil && !guest {
-		err = g.identify(q)
 	}
 	var pass *iam.Pass
 	if err == nil && !guest {
@@ -157,9 +182,13 @@ func (g *Gate) Serve(w http.ResponseWriter, r *http.Request, buffer func() []byt
 	g.record(q, a)
 	if pass != nil { // an account that waits for its bandwidth must not keep others out
 		leave()
+		q.claim.Release()
 		_ = pass.Wait(q.Context(), len(q.Body)+len(a.Body)) // fails only if the client has left
 	}
 	_ = conn.SetWriteDeadline(time.Now().Add(replyTime))
-	a.send(w, q)
+	_ = q.claim.Send(func() error {
+		a.send(w, q)
+		return nil
+	})
 	g.account(q, a, time.Since(began))
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"io"
 	"net/http"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/cairn-storage/cairn/account/iam"
 	"github.com/cairn-storage/cairn/account/iam/sigv4"
 	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/internal/intake"
 	"github.com/cairn-storage/cairn/internal/uri"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -41,43 +41,35 @@ func (q *Request) signed(hash string) *sigv4.Request {
 	}
 }
 
-// receive reads the body.
-func (q *Request) receive(conn *http.ResponseController, buffer func() []byte) (err error) {
-	_ = conn.SetReadDeadline(time.Now().Add(bodyTime)) // unsupported only in tests without a connection
-	defer conn.SetReadDeadline(time.Time{})            // or it would look like the connection's end
-	if buffer == nil {
-		q.Body, err = io.ReadAll(io.LimitReader(q.Request.Body, maxDocument+1))
-		if len(q.Body) > maxDocument {
-			err = tooLarge()
-		}
-	} else {
-		q.Body, err = readInto(buffer(), q.Request.Body)
+// receive reads a body of at most limit bytes, into block if that is not nil.
+func (q *Request) receive(conn *http.ResponseController, limit int64, block *Block) (err error) {
+	body := intake.Body{Reader: q.Request.Body, Size: q.ContentLength, Limit: limit}
+	if block != nil {
+		body.Limit = block.Size
 	}
+	if block != nil && (body.Size < 0 || body.Size == block.Size) { // a shorter body does not pay for the buffer
+		body.Buffer = block.Buffer
+	}
+	q.Body, err = q.claim.Read(q.Context(), body)
 	if err != nil && store.KindOf(err) == store.KindInternal {
-		err = store.Errorf(store.KindInvalid, "read request", "the body: %w", err)
+		return store.Errorf(store.KindInvalid, "read request", "the body: %w", err)
 	}
+	if err != nil {
+		return err
+	}
+	_ = conn.SetReadDeadline(time.Time{}) // or it would look like the connection's end
 	q.Sum = sha256.Sum256(q.Body)
-	return err
+	return nil
 }
 
-func tooLarge() error {
-	return store.Errorf(store.KindTooLarge, "read request", "the body is too large")
-}
-
-// readInto reads all of r into buf.
-func readInto(buf []byte, r io.Reader) ([]byte, error) {
-	n, err := io.ReadFull(r, buf)
-	switch {
-	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		return buf[:n], nil
-	case err != nil:
-		return buf[:n], err
+// Decode replaces the body with at most limit bytes of r, which decompresses it. The errors are
+// those of [intake.Claim.Read].
+func (q *Request) Decode(r io.Reader, limit int64) (err error) {
+	q.Body, err = q.claim.Read(q.Context(), intake.Body{Reader: r, Size: -1, Limit: limit})
+	if err != nil {
+		return err
 	}
-	var more [1]byte
-	if n, _ := io.ReadFull(r, more[:]); n > 0 {
-		return buf, tooLarge()
-	}
-	return buf, nil
+	return q.claim.ReserveParsing(q.Context(), len(q.Body))
 }
 
 // identify verifies the signature.

@@ -13,7 +13,6 @@ import (
 	"compress/gzip"
 	"encoding/base64"
 	"errors"
-	"io"
 	"net/http"
 
 	"github.com/cairn-storage/cairn/account/api/access"
@@ -79,7 +78,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 func (h *Handler) answer(q *access.Request, refused error) *access.Reply {
 	if refused == nil && q.Header.Get("Content-Encoding") == "gzip" {
-		q.Body, refused = inflate(q.Body)
+		refused = inflate(q)
 	}
 	switch {
 	case q.Header.Get(protocolHeader) == protocolCBOR:
@@ -91,15 +90,15 @@ func (h *Handler) answer(q *access.Request, refused error) *access.Reply {
 }
 
 // inflate undoes what clients do to a PutMetricData of more than 10 KiB.
-func inflate(body []byte) ([]byte, error) {
-	r, err := gzip.NewReader(bytes.NewReader(body))
+func inflate(q *access.Request) error {
+	r, err := gzip.NewReader(bytes.NewReader(q.Body))
 	if err == nil {
-		body, err = io.ReadAll(io.LimitReader(r, maxInflated+1))
+		err = q.Decode(r, maxInflated)
 	}
-	if err != nil || len(body) > maxInflated {
-		return nil, invalid("The body is not gzip, or has more than %d bytes.", maxInflated)
+	if err != nil && !store.Is(err, store.KindUnavailable) {
+		return invalid("The body is not gzip, or has more than %d bytes.", maxInflated)
 	}
-	return body, nil
+	return err
 }
 
 // word is the one table from the kinds of errors to CloudWatch's own codes.
