@@ -32,7 +32,7 @@ type env struct {
 	key    iam.Key
 	log    bytes.Buffer
 	denied error // why the last request was not let in
-	buffer func() []byte
+	block  *access.Block
 }
 
 func newEnv(t *testing.T, unsigned bool, reg prometheus.Registerer) *env {
@@ -47,7 +47,7 @@ func newEnv(t *testing.T, unsigned bool, reg prometheus.Registerer) *env {
 	})
 	require.NoError(t, err)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		e.gate.Serve(w, r, e.buffer, func(q *access.Request, err error) *access.Reply {
+		e.gate.Serve(w, r, e.block, func(q *access.Request, err error) *access.Reply {
 			if e.denied = err; err != nil {
 				return &access.Reply{Status: 403, Err: err}
 			}
@@ -94,7 +94,7 @@ func TestBounds(t *testing.T) {
 	e := newEnv(t, true, nil)
 	e.send(strings.Repeat("x", 1<<20+1), "UNSIGNED-PAYLOAD")
 	require.True(t, store.Is(e.denied, store.KindTooLarge), "%v", e.denied)
-	e.buffer = func() []byte { return make([]byte, 5) }
+	e.block = &access.Block{Size: 5, Buffer: func() []byte { return make([]byte, 5) }}
 	require.Equal(t, "hello", e.send("hello", helloHash))
 	require.Equal(t, "hell", e.send("hell", "UNSIGNED-PAYLOAD"))
 	e.send("hello!", "UNSIGNED-PAYLOAD")
@@ -123,10 +123,10 @@ func TestStrangersTakeNothing(t *testing.T) {
 		r.Header.Set("Authorization", authorization)
 		r.Header.Set("X-Amz-Date", now.Format("20060102T150405Z"))
 		w := httptest.NewRecorder()
-		e.gate.Serve(w, r, func() []byte {
+		e.gate.Serve(w, r, &access.Block{Size: 5, Buffer: func() []byte {
 			t.Error("a buffer was taken")
 			return nil
-		}, func(_ *access.Request, err error) *access.Reply {
+		}}, func(_ *access.Request, err error) *access.Reply {
 			require.ErrorIs(t, err, &sigv4.Error{Code: code})
 			return &access.Reply{Status: 403, Err: err}
 		})
