@@ -35,6 +35,8 @@ type Host struct {
 	purging   atomic.Bool
 	logWrites delayClock
 
+	reclaiming atomic.Bool
+
 	ctx      context.Context // ends when the host closes or is given up
 	cancel   context.CancelFunc
 	tasks    tasks          // goroutines that outlive a call
@@ -63,7 +65,7 @@ func Open(o Options) (*Host, error) {
 	}
 	h := &Host{opts: o, log: o.Logger, groups: map[GroupID]*Group{}, givenUp: make(chan struct{})}
 	h.ctx, h.cancel = context.WithCancel(context.Background())
-	h.guard = newGuardFS(o.FS, h.giveUp)
+	h.guard = newGuardFS(compactionFS{FS: o.FS, dir: o.Dir, floor: o.MinFree / 8}, h.giveUp)
 	h.guard.reads.slow = o.HeartbeatTimeout
 	h.logWrites.slow = o.HeartbeatTimeout
 	if err := h.openDisk(); err != nil {

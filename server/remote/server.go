@@ -21,6 +21,7 @@ import (
 	"github.com/cairn-storage/cairn/fileapi/qos"
 	"github.com/cairn-storage/cairn/fileapi/traffic"
 	"github.com/cairn-storage/cairn/internal/forwarded"
+	"github.com/cairn-storage/cairn/internal/intake"
 	"github.com/cairn-storage/cairn/internal/listen"
 	"github.com/cairn-storage/cairn/internal/served"
 	"github.com/cairn-storage/cairn/internal/sockio"
@@ -60,10 +61,8 @@ const (
 
 	maxHTTPHeader = 8<<10 + iam.MaxToken
 
-	// maxPayloads and maxCommands bound the memory of all calls, in bytes: blobs on
-	// their way, and commands and queries, which must not wait for them.
-	maxPayloads = 16 * store.MaxBlob
-	maxCommands = 64 * protocol.MaxCommand
+	// maxDownloads bounds the memory of the blobs that are on their way to clients, in bytes.
+	maxDownloads = 16 * store.MaxBlob
 )
 
 // Server serves clients at an address of its own.
@@ -71,19 +70,19 @@ type Server struct {
 	// Traffic is what mounts have moved through this server.
 	Traffic traffic.Counter
 
-	cfg      Config
-	seals    seals
-	signers  *sigv4.Authenticator
-	guard    *guard.Guard
-	limits   *qos.Limits
-	reviews  reviews
-	recorded recorded
-	owners   owners
-	readings readings
-	reaping  reaping
-	payloads *semaphore.Weighted
-	commands *semaphore.Weighted
-	metrics  *metrics
+	cfg       Config
+	seals     seals
+	signers   *sigv4.Authenticator
+	guard     *guard.Guard
+	limits    *qos.Limits
+	reviews   reviews
+	recorded  recorded
+	owners    owners
+	readings  readings
+	reaping   reaping
+	uploads   *intake.Pool
+	downloads *semaphore.Weighted
+	metrics   *metrics
 
 	http     *http.Server
 	listener net.Listener
@@ -114,7 +113,7 @@ func Start(cfg Config) (*Server, error) {
 func newServer(cfg Config) *Server {
 	s := &Server{
 		cfg: cfg, seals: newSeals(cfg.Key), signers: sigv4.NewAuthenticator(cfg.Users, cfg.Region, protocol.Service),
-		payloads: semaphore.NewWeighted(maxPayloads), commands: semaphore.NewWeighted(maxCommands),
+		uploads: intake.Payloads, downloads: semaphore.NewWeighted(maxDownloads),
 		guard: guard.New(cfg.Store, cfg.Users, cfg.Region, cfg.Clock, cfg.Logger), limits: qos.New(cfg.Store, cfg.Logger), metrics: newMetrics(),
 	}
 	s.owners.find, s.reaping.rows, s.reaping.by = cfg.Store.Owner, cfg.Store, map[store.NS]*sharedReap{}
@@ -181,6 +180,7 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, ended func(time.
 	defer cancel()
 	began, c := time.Now(), newCall(w, r)
 	ctx, counted := s.cfg.Tally.Begin(ctx, served.Subject{Kind: store.KindFile})
+	defer c.claim.Release()
 	err := serve(ctx, c)
 	counted.End(err)
 	if err != nil {
