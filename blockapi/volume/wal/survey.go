@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/cairn-storage/cairn/blockapi/machine"
@@ -28,6 +29,7 @@ type survey struct {
 	segments []machine.Segment // those that are not flushed
 	answers  map[uint32][]store.HeldSegment
 	retired  map[uint32]bool // taken out of service for good, with what they had
+	failures sync.Map        // by holder, its last error
 	peeking  bool            // one holder of each segment is enough; see [Peek]
 }
 
@@ -139,6 +141,9 @@ func (s *survey) ask(ctx context.Context, id uint32, replies chan<- reply) {
 			}
 			return
 		}
+		if ctx.Err() == nil {
+			s.failures.Store(id, err)
+		}
 		if retry.Sleep(ctx, askAgain) != nil {
 			return
 		}
@@ -224,9 +229,16 @@ func (s *survey) missing(cause error) error {
 		}
 	}
 	slices.Sort(ids)
+	ids = slices.Compact(ids)
+	for _, id := range ids {
+		failure, failed := s.failures.Load(id)
+		if failed {
+			cause = fmt.Errorf("%w; disk %d: %v", cause, id, failure)
+		}
+	}
 	return &store.Error{
 		Op: "recover journal", Kind: store.KindUnavailable, Resource: s.cfg.Branch.String(),
-		Err:  fmt.Errorf("no response from the journals on disks %v: %w", slices.Compact(ids), cause),
+		Err:  fmt.Errorf("no response from the journals on disks %v: %w", ids, cause),
 		Hint: "start their nodes, or retire disks that are permanently lost; writes that only those disks held are then lost",
 	}
 }

@@ -17,7 +17,8 @@
 //   - A failed sync, or an I/O error of a write, stops the disk, see [disk.Disk.Fail].
 //     Reads go on. A lack of descriptors or memory fails only the call, and is no damage.
 //   - The files take at most MaxBytes and leave the disk's reserve alone. Fences
-//     and drops may use the reserve, so a full journal can always be emptied.
+//     and drops may use the reserve, and need only the pages that they write. So a
+//     full journal can be recovered and emptied on a disk of any size.
 //
 // It does not know what a record says, nor which other disks have it, and never
 // starts a timer: [Holder.Maintain] is called by the owner.

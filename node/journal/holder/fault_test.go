@@ -337,7 +337,7 @@ func TestFullJournal(t *testing.T) {
 		d := &testDisk{fs: memfs.New()}
 		h := open(t, d, 1)
 		if limit == "disk" {
-			d.limit = 5 * testFile
+			d.limit = 6 * testFile
 		} else {
 			h.o.MaxBytes = 5 * testFile
 		}
@@ -351,6 +351,9 @@ func TestFullJournal(t *testing.T) {
 			require.True(t, h.Stats().Full)
 			require.NoError(t, h.Maintain(bg))
 			require.True(t, h.Stats().Full)
+			if d.limit > 0 {
+				require.Less(t, d.taken, d.limit+testFile, "records have used the reserve")
+			}
 		}
 		for range 3 {
 			fill()

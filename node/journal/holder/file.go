@@ -30,8 +30,9 @@ type file struct {
 	num uint32 // names it
 	life
 	seed  uint32
-	fresh bool // its name may not be durable; owned as the tail
-	worn  bool // some of it could not be read when the journal was opened
+	fresh bool  // its name may not be durable; owned as the tail
+	room  int64 // bytes that the disk has given it; see reserveLocked. Owned as the tail
+	worn  bool  // some of it could not be read when the journal was opened
 
 	// Owned as the index:
 	end     int64 // where the last frame ends, once a later file is begun

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"math/rand/v2"
 	"sync"
 	"sync/atomic"
@@ -163,86 +162,9 @@ func (h *Holder) closeFiles() error {
 	var errs []error
 	for _, f := range h.files {
 		errs = append(errs, f.Close())
-		h.disk.Took(-h.o.FileBytes)
+		h.disk.Took(-f.room)
 	}
 	return errors.Join(errs...)
-}
-
-// takeFile returns the file for the next life, one that was free or a new one. It
-// takes the one that was used last, whose pages the kernel has still in memory.
-// REQUIRES tail, and that all frames are synced.
-func (h *Holder) takeFile(frees bool) (best *file, err error) {
-	h.mu.Lock()
-	num := uint32(1)
-	for _, f := range h.files {
-		if h.freeLocked(f) && (best == nil || f.seq > best.seq) {
-			best = f
-		}
-		num = max(num, f.num+1)
-	}
-	h.mu.Unlock()
-	if best != nil {
-		h.full.Store(false)
-		return best, nil
-	}
-	err = h.roomForFile(frees)
-	h.full.Store(err != nil)
-	if err != nil {
-		return nil, err
-	}
-	return h.createFile(num, frees)
-}
-
-// roomForFile refuses one more file if there are enough. REQUIRES tail.
-func (h *Holder) roomForFile(frees bool) error {
-	if n := int64(len(h.files)); (n+1)*h.o.FileBytes > h.o.MaxBytes && !frees {
-		return noSpace(fmt.Errorf("it has %d files", n))
-	}
-	if err := h.disk.Room(h.o.FileBytes, frees); err != nil {
-		return noSpace(err)
-	}
-	return nil
-}
-
-// freeLocked reports whether nothing in a file is needed. REQUIRES tail.
-func (h *Holder) freeLocked(f *file) bool { return f.live == 0 && f.readers == 0 && f != h.tail.file }
-
-func (h *Holder) createFile(num uint32, frees bool) (*file, error) {
-	fs := h.disk.FS()
-	raw, err := fs.Create(fileName(num))
-	if diskfs.Full(err) {
-		return nil, noSpace(err)
-	}
-	if diskfs.Transient(err) {
-		return nil, unavailable("write journal", err)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("create %s: %w", fileName(num), err)
-	}
-	if err := raw.Allocate(0, h.preallocation(frees)); diskfs.Full(err) { // without it the writes take the space
-		return nil, errors.Join(noSpace(err), raw.Close(), fs.Remove(fileName(num)))
-	}
-	// Other disks on this filesystem may have counted on the same room. Room asks for twice its
-	// argument, so this is the space into which the file is flushed.
-	if err := h.disk.Room(h.o.FileBytes/2, false); !frees && store.Is(err, store.KindNoSpace) {
-		h.full.Store(true)
-		return nil, errors.Join(noSpace(err), raw.Close(), fs.Remove(fileName(num)))
-	}
-	h.disk.Took(h.o.FileBytes)
-	f := &file{File: raw, num: num, fresh: true}
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.files[num] = f
-	return f, nil
-}
-
-// preallocation returns how much of a new file is allocated at once. A fence or a drop on a full disk takes
-// only a part: a whole file could use up the reserve that volumes need in order to delete.
-func (h *Holder) preallocation(frees bool) int64 {
-	if frees && h.disk.Room(h.o.FileBytes, false) != nil {
-		return h.o.FileBytes / 32
-	}
-	return h.o.FileBytes
 }
 
 // unavailable is the error of a call that met a [diskfs.Transient] error, and may be repeated.

@@ -3,8 +3,6 @@ package holder
 import (
 	"context"
 	"errors"
-	"maps"
-	"slices"
 
 	"github.com/cairn-storage/cairn/internal/arena"
 	"github.com/cairn-storage/cairn/store"
@@ -51,20 +49,11 @@ func (h *Holder) remove() error {
 		f.age++
 	}
 	h.mu.Unlock()
-	h.lookForRoom()
+	_ = h.lookForRoom() // Stats has the result
 	if h.tail.synced != h.tail.number {
 		return nil
 	}
 	return h.removeLocked()
-}
-
-// lookForRoom finds out whether there is a file for the next records. REQUIRES
-// tail.
-func (h *Holder) lookForRoom() {
-	h.mu.Lock()
-	free := slices.ContainsFunc(slices.Collect(maps.Values(h.files)), h.freeLocked)
-	h.mu.Unlock()
-	h.full.Store(!free && h.roomForFile(false) != nil)
 }
 
 // rest notes which segments have nothing that is not synced, so that they are
@@ -197,7 +186,7 @@ func (h *Holder) removeLocked() error {
 	var errs []error
 	for _, f := range gone {
 		errs = append(errs, f.Close(), h.disk.FS().Remove(fileName(f.num)))
-		h.disk.Took(-h.o.FileBytes)
+		h.disk.Took(-f.room)
 	}
 	return errors.Join(errs...)
 }

@@ -337,9 +337,14 @@ func (m *model) checkFiles() {
 			live[r.file] += int64(r.size)
 		}
 	}
+	var room int64
 	for num, f := range m.h.files {
 		require.Equal(m.t, live[num], f.live, "file %d", num)
 		require.Zero(m.t, f.readers)
+		size, _, err := f.Stat()
+		require.NoError(m.t, err)
+		require.True(m.t, size <= f.room && f.room <= m.h.o.FileBytes, "file %d has %d bytes, and room for %d", num, size, f.room)
+		room += f.room
 	}
-	require.Equal(m.t, int64(len(m.h.files))*m.h.o.FileBytes, m.disk.taken)
+	require.Equal(m.t, room, m.disk.taken)
 }

@@ -61,7 +61,12 @@ func (h *Holder) openFiles() (all []*file, err error) {
 		}
 		f := &file{File: raw, num: num}
 		h.files[num] = f
-		h.disk.Took(h.o.FileBytes)
+		size, allocated, err := f.Stat()
+		if err != nil {
+			return nil, fmt.Errorf("measure %s: %w", name, err)
+		}
+		f.room = min(max(size, allocated), h.o.FileBytes)
+		h.disk.Took(f.room)
 		if h.o.AfterFailure {
 			f.DropCache(0, h.o.FileBytes)
 		}

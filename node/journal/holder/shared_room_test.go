@@ -33,13 +33,3 @@ func TestAFileThatLostItsRoomIsRemoved(t *testing.T) {
 	require.Equal(t, taken, d.taken)
 	require.NoError(t, h.Close())
 }
-
-func TestAFileInTheReserveIsNotAllocatedWhole(t *testing.T) {
-	d := &testDisk{fs: memfs.New()}
-	h := open(t, d, 1)
-	require.Equal(t, h.o.FileBytes, h.preallocation(true))
-	d.mu.Lock()
-	d.limit = 1
-	d.mu.Unlock()
-	require.Less(t, h.preallocation(true), h.o.FileBytes/8)
-}

@@ -39,7 +39,7 @@ func (h *Holder) writeLocked(x frame, table []byte, body [][]byte, frees bool) (
 		return run{}, err
 	}
 	x.table = len(table)
-	if t.file == nil || t.old || x.end(t.off) > h.o.FileBytes {
+	if t.file == nil || t.old || x.end(t.off) > h.o.FileBytes || !frees && h.outgrownLocked(x.end(t.off)) {
 		if err := h.rotateLocked(frees); err != nil {
 			return run{}, err
 		}
@@ -47,6 +47,9 @@ func (h *Holder) writeLocked(x frame, table []byte, body [][]byte, frees bool) (
 	end := x.end(t.off)
 	if end > h.o.FileBytes {
 		return run{}, store.Errorf(store.KindTooLarge, "write journal", "a frame of %d bytes", end-t.off)
+	}
+	if err := h.admitLocked(x.kind, end, frees); err != nil {
+		return run{}, err
 	}
 	x.number, x.synced, x.changes = t.number+1, t.synced, x.changes+t.changes
 	x.seal(t.head[:], t.file.seed, table)
@@ -154,6 +157,10 @@ func (h *Holder) rotateLocked(frees bool) error {
 	f.begin(life{seq: h.lastSeq, salt: rand.Uint64(), last: h.lastID, boot: h.o.Boot})
 	table := h.checkpointLocked()
 	h.mu.Unlock()
+	end := firstFrame + copies*alignUp(frameHead+int64(len(table)), pageSize)
+	if err := h.reserveLocked(f, end); err != nil {
+		return err
+	}
 	if f.fresh {
 		if err := h.disk.FS().SyncDir(); diskfs.OutOfDescriptors(err) {
 			return unavailable("write journal", err)
@@ -176,7 +183,7 @@ func (h *Holder) rotateLocked(frees bool) error {
 		return h.disk.Fail(err)
 	}
 	t.file, t.old, t.number, t.synced, t.changes = f, false, copies, copies, 1
-	t.off = firstFrame + copies*alignUp(frameHead+int64(len(table)), pageSize)
+	t.off = end
 	t.asked = t.off
 	return nil
 }
