@@ -13,6 +13,7 @@ import (
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/dispatch"
 	"github.com/cairn-storage/cairn/node/fill"
+	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/node/journal"
 	"github.com/cairn-storage/cairn/node/meta"
 	"github.com/cairn-storage/cairn/node/offsite/upload"
@@ -65,7 +66,7 @@ func (n *Node) openClients(writer uint32) {
 	n.rows.Killpoint = n.opts.Killpoint
 	n.rows.Host = n.host
 	n.onClose(func() error { n.tasks.Close(); return nil })
-	n.jobs = dispatch.Start(n.fabric, view, n.meta, n.rows)
+	n.jobs = dispatch.Start(n.fabric, view, n.meta, n.rows, n.retries)
 	n.onClose(func() error { n.jobs.Close(); return nil })
 	n.peers = peers.New(n.fabric, writer, n.nodes)
 	n.peers.Suspected = func(id placement.NodeID) bool {
@@ -91,7 +92,7 @@ func (n *Node) openClients(writer uint32) {
 	n.logs = journal.NewClient(n.fabric, view, n.root.Live())
 	n.filler = fill.Start(fill.Config{
 		Local: n.disks.data, Remote: remote, Blobs: n.blobs, Root: n.root, Logger: n.log, PassOver: n.passOver, Used: n.used,
-		Kept: n.kept, Keepers: n.keepers,
+		Kept: n.kept, Keepers: n.keepers, Retries: n.retries,
 		Refs: func(ctx context.Context, visit func(store.NS, string, store.BlobID)) error {
 			return n.Backups().EachRef(ctx, visit)
 		},
@@ -102,7 +103,7 @@ func (n *Node) openClients(writer uint32) {
 	n.scrubber = scrub.Start(scrub.Config{
 		Interval: n.cfg.ScrubInterval, Local: n.disks.data, Remote: remote, Blobs: n.blobs, Root: n.root,
 		Filler: n.filler, Rows: n.rows, Logger: n.log, Journals: n.disks.holders, Logs: n.logs, Needs: n.segmentNeeds,
-		Host: n.host, Groups: n.Groups, Clock: n.opts.Clock,
+		Host: n.host, Groups: n.Groups, Clock: n.opts.Clock, Retries: n.retries,
 		Refs: func(ctx context.Context, v meta.RefVisitor) error { return n.Backups().VisitRefs(ctx, v) },
 	})
 	n.scrubber.Serve(n.fabric)
@@ -110,7 +111,7 @@ func (n *Node) openClients(writer uint32) {
 	n.worker = worker.Start(worker.Config{
 		Fabric: n.fabric, Root: n.root, Meta: n.meta, Rows: n.rows, Data: remote, Local: n.disks.data,
 		Blobs: n.blobs, Sessions: sessions, Clock: n.opts.Clock, Logger: n.log, Killpoint: n.opts.Killpoint,
-		Space: n.space, Repackers: repackers, HoldScans: n.mirror.missingMirrorDisk, HoldAll: n.mirror.mayBeOldCopy,
+		Space: n.space, Repackers: repackers, HoldScans: n.mirror.missingMirrorDisk, HoldAll: n.mirror.mayBeOldCopy, Retries: n.retries,
 	})
 	n.onClose(func() error { n.worker.Close(); return nil })
 }
@@ -148,6 +149,7 @@ func (n *Node) initCluster(ctx context.Context) error {
 			return err
 		}
 		n.noteQuorum(err)
+		n.logWaiting(err)
 		retry.Sleep(ctx, 200*time.Millisecond)
 	}
 }
@@ -158,16 +160,20 @@ func (n *Node) initCluster(ctx context.Context) error {
 func (n *Node) followMap(ctx context.Context) {
 	var saved savedMap
 	savedVersion := version.Active(n.id.ClusterVersion)
+	openings := retry.TrackEach(n.retries, "replica-open")
+	changes := retry.TrackEach(n.retries, "voter-change")
 	for ctx.Err() == nil {
 		_, changed := n.root.View().Epoch()
 		n.followVersion(&savedVersion)
 		n.followRemovals()
-		n.openGroups()
+		openings.Note(n.openGroups())
 		n.saveMap(&saved)
 		n.rememberSeeds()
 		n.handOver(ctx)
 		again := reconcileInterval
-		if !n.reconcile(ctx) {
+		settled, results := n.reconcile(ctx)
+		changes.Note(results)
+		if !settled {
 			again = learnerInterval
 		}
 		retry.SleepOrWake(ctx, again, changed)
@@ -181,7 +187,11 @@ const (
 	learnerInterval   = 50 * time.Millisecond
 )
 
-func (n *Node) openGroups() {
+// groupResource names a Raft group in the status.
+func groupResource(id uint32) string { return "group " + health.GroupName(id) }
+
+// openGroups opens the replicas that the map gives this node, and returns the errors by group.
+func (n *Node) openGroups() (failed map[string]error) {
 	view := n.root.View()
 	for _, p := range view.Nodes() {
 		if id := nodeID(p); id != n.id.Node && p.Addr != "" {
@@ -191,8 +201,9 @@ func (n *Node) openGroups() {
 	era := view.Recovered()
 	groups := view.Groups()
 	if view.Recovered() != era || !n.joinGeneration(era) {
-		return
+		return nil
 	}
+	failed = map[string]error{}
 	for _, g := range groups {
 		for _, m := range g.Members {
 			if m.Node != uint32(n.id.Node) {
@@ -200,9 +211,11 @@ func (n *Node) openGroups() {
 			}
 			if err := n.openGroup(g.Id, firstMembers(g)); err != nil {
 				n.log.Error("open group", "group", g.Id, "err", err)
+				failed[groupResource(g.Id)] = err
 			}
 		}
 	}
+	return failed
 }
 
 // firstMembers is the configuration a group begins with: the incarnations that
@@ -224,12 +237,13 @@ func firstMembers(g *pb.GroupRow) []raftgroup.Member {
 }
 
 // reconcile brings the members of the groups that this node leads to what the
-// map wants. It reports whether none of them waits for a learner.
-func (n *Node) reconcile(ctx context.Context) (settled bool) {
+// map wants. It reports whether none of them waits for a learner, and the errors by group.
+func (n *Node) reconcile(ctx context.Context) (settled bool, failed map[string]error) {
 	if !n.isRegistered() {
-		return true // after a restart the map may be old, and would undo later changes of members
+		return true, nil // after a restart the map may be old, and would undo later changes of members
 	}
 	settled = true
+	failed = map[string]error{}
 	for _, g := range n.Groups() {
 		want := n.root.View().GroupMembers(uint32(g.ID()))
 		if len(want) == 0 || !g.IsLeader() {
@@ -238,10 +252,11 @@ func (n *Node) reconcile(ctx context.Context) (settled bool) {
 		p, err := n.reconcileGroup(ctx, g, want)
 		if err != nil && ctx.Err() == nil {
 			n.log.Warn("change of group members", "group", g.ID(), "err", err)
+			failed[groupResource(uint32(g.ID()))] = err
 		}
 		settled = settled && p != raftgroup.Waiting
 	}
-	return settled
+	return settled, failed
 }
 
 // reconcileGroup makes step after step while there is one to make.

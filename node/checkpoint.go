@@ -12,6 +12,7 @@ import (
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // checkpointInterval is how often a node whose Raft log grows advances its counters. An image
@@ -42,6 +43,7 @@ func (g *identityGuard) checkpoints(ctx context.Context) {
 			g.log.Warn("cannot advance the counters that detect a start from an old disk image", "err", err)
 		}
 		failing = err != nil
+		g.track("peer-counters").Note(err)
 		for _, peer := range peers {
 			if _, busy := announcing.LoadOrStore(peer, true); !busy {
 				g.running.Go(func() {
@@ -103,6 +105,9 @@ func (g *identityGuard) markOutdated() {
 	}
 }
 
+var errAwaitsLeaders = errors.New("this node was started from an old disk image and is waiting for its Raft groups to elect leaders: " +
+	"start the other nodes. If the whole cluster was rolled back, stop all nodes and delete " + witnessFile + " in the directory of each")
+
 // retireImage gives up the metadata of an old image, but only once each of its groups has a
 // leader without it. If a majority was rolled back, their logs are all there is.
 func (g *identityGuard) retireImage(ctx context.Context) {
@@ -113,9 +118,9 @@ func (g *identityGuard) retireImage(ctx context.Context) {
 		if i < 0 && ctx.Err() == nil {
 			break
 		}
+		retry.Track(g.retries, store.WorkNodeStart, "an old disk image").Note(errAwaitsLeaders)
 		if round%60 == 10 {
-			g.log.Warn("this node was started from an old disk image and is waiting for its Raft groups to elect leaders: start the other nodes. If the whole cluster was rolled back, " +
-				"stop all nodes and delete " + witnessFile + " in the directory of each")
+			g.log.Warn(errAwaitsLeaders.Error())
 		}
 		retry.Sleep(ctx, time.Second)
 	}

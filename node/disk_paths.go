@@ -347,6 +347,7 @@ func (s *diskSet) watchPaths(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
+		s.track("disk-registration").Note(err)
 		if err != nil {
 			s.log.Warn("a change of disks is not registered yet", "err", err)
 		}

@@ -45,8 +45,10 @@ func (s *diskSet) open() error {
 	s.paths = newDiskPaths(s.cfg.Disks)
 	s.paths.tables = disk.NewTableCache()
 	s.data = data.NewServer(s.fabric, s.log)
+	s.data.Retries = s.retries
 	s.data.Simulated = s.opts.Credentials == nil
 	s.holders = journal.NewServer(s.fabric, cmp.Or(s.opts.MetaFS, vfs.Default), filepath.Join(s.cfg.Dir, "journals"), s.log)
+	s.holders.Retries = s.retries
 	s.onClose(s.close)
 	for _, p := range s.paths.all {
 		err := s.identify(p)

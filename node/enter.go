@@ -11,6 +11,7 @@ import (
 
 // enter registers the node and its disks, once it is sure that this process is the node.
 func (n *Node) enter(ctx context.Context) error {
+	defer n.track(store.WorkNodeStart).Done()
 	for {
 		if err := n.checkNoOlderPeer(ctx); err != nil {
 			return err
@@ -60,6 +61,9 @@ func (n *Node) enter(ctx context.Context) error {
 
 // logWaiting says why the node has not started, at most once in an interval of n.waitingLog.
 func (n *Node) logWaiting(err error) {
+	if !n.isRegistered() {
+		n.track(store.WorkNodeStart).Note(err)
+	}
 	n.waitingLog.Do(func() { n.log.Info("waiting for the root group", "err", err) })
 }
 

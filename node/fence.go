@@ -162,7 +162,11 @@ func (n *Node) followRemovals() {
 	}
 	if slices.Contains(removed, n.id.Node) {
 		n.expel(false)
-	} else if err := n.fenceOff(removed); err != nil {
+		return
+	}
+	err := n.fenceOff(removed)
+	n.track("fencing").Note(err)
+	if err != nil {
 		n.log.Warn("cannot fence removed nodes", "err", err)
 	}
 }

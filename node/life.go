@@ -89,9 +89,12 @@ func (n *Node) reincarnate() error {
 func (n *Node) rememberSeeds() {
 	seeds := seedsOf(n.root.View(), n.id.Node)
 	if len(seeds) == 0 || maps.Equal(seeds, n.id.Seeds) {
+		n.track("saving-addresses").Done()
 		return
 	}
-	if err := n.stored.amend(func(id *Identity) { id.Seeds = seeds }); err != nil {
+	err := n.stored.amend(func(id *Identity) { id.Seeds = seeds })
+	n.track("saving-addresses").Note(err)
+	if err != nil {
 		n.log.Warn("cannot save the addresses of the root Raft group's replicas", "err", err)
 		return
 	}

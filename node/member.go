@@ -8,11 +8,13 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // member is what all parts of a node share: who it is, its way to the cluster, and how far it has
@@ -21,6 +23,8 @@ type member struct {
 	cfg  *config.Config
 	opts Options
 	log  *slog.Logger
+
+	retries *retry.Tracker
 
 	id     *Identity // as of the start
 	stored *identityStore
@@ -39,12 +43,19 @@ type member struct {
 }
 
 func newMember(cfg *config.Config, id *Identity, opts Options) *member {
+	log := opts.Logger.With("node", id.Name)
 	return &member{
-		cfg: cfg, opts: opts, log: opts.Logger.With("node", id.Name), fabric: opts.Fabric,
+		cfg: cfg, opts: opts, log: log, retries: retry.NewTracker(log), fabric: opts.Fabric,
 		id: id, stored: &identityStore{dir: cfg.Dir},
 		registered: make(chan struct{}), ready: make(chan struct{}),
 	}
 }
+
+// Retries returns where the loops of this node and of its services report their failures.
+func (m *member) Retries() store.Retries { return m.retries }
+
+// track returns the task of a loop that works for the whole node.
+func (m *member) track(kind string) retry.Task { return retry.Track(m.retries, kind, "") }
 
 func (m *member) isRegistered() bool { return isClosed(m.registered) }
 

@@ -277,6 +277,7 @@ func (m *metaMirror) keepMirrored(ctx context.Context) {
 		if errors.Is(err, errOutOfDate) {
 			return
 		}
+		m.track("metadata-mirror").Note(err)
 		if err != nil && !diskfs.Exhausted(err) {
 			m.log.Error("cannot invalidate an old metadata mirror", "err", err)
 		}

@@ -211,7 +211,7 @@ func (n *Node) openRaft() (err error) {
 	n.onClose(func() error { n.rootServer.Close(); n.root.Close(); return nil })
 	n.meta = meta.NewServer(n.host, n.root.View(), n.fabric, n.log, n.opts.Machines...)
 	n.meta.Root = n.root
-	n.planner = root.StartPlanner(n.root, n.rootServer, n.cfg.DownOut, n.cfg.OneZone, n.Recovery().CheckJournals, n.log)
+	n.planner = root.StartPlanner(n.root, n.rootServer, n.cfg.DownOut, n.cfg.OneZone, n.Recovery().CheckJournals, n.log, n.retries)
 	n.onClose(func() error { n.planner.Close(); return nil })
 	return n.resumeGroups()
 }

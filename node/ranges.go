@@ -15,11 +15,11 @@ func (n *Node) Ranges() ranges.Cluster { return ranges.Cluster{Root: n.root, Row
 func (n *Node) tendRanges(ctx context.Context) {
 	balancer := &ranges.Balancer{
 		Cluster: n.Ranges(), Limits: rangeplan.Limits{Bytes: n.cfg.RangeBytes(), Writes: float64(n.cfg.Ranges.Writes)},
-		Window: n.cfg.Ranges.Window, NodesPerGroup: n.cfg.NodesPerMetaGroup, Logger: n.log,
+		Window: n.cfg.Ranges.Window, NodesPerGroup: n.cfg.NodesPerMetaGroup, Logger: n.log, Retries: n.retries,
 		Leads: func() bool { return n.leadsRoot() && !n.root.View().Cluster().Importing },
 	}
 	n.running.Go(func() { balancer.Run(ctx) })
-	n.running.Go(func() { meta.NewRangeReconciler(n.meta, n.rows, n.opts.Killpoint).Run(ctx) })
+	n.running.Go(func() { meta.NewRangeReconciler(n.meta, n.rows, n.retries, n.opts.Killpoint).Run(ctx) })
 }
 
 // repairRanges is the last step of a recovery.

@@ -115,6 +115,7 @@ func (n *Node) reclaimNumber(ctx context.Context) error {
 			return err
 		}
 		n.noteQuorum(err)
+		n.logWaiting(err)
 		retry.Sleep(ctx, time.Second)
 	}
 }

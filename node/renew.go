@@ -27,14 +27,21 @@ func (c *certificates) renewCertificates(ctx context.Context) {
 	creds, failures := c.opts.Credentials, rate.Sometimes{Interval: renewPause}
 	var next time.Time
 	for ; ctx.Err() == nil; retry.Sleep(ctx, renewInterval) {
-		if err := c.followCA(ctx); err != nil && ctx.Err() == nil {
+		err := c.followCA(ctx)
+		c.track("ca-rotation").Note(err)
+		if err != nil && ctx.Err() == nil {
 			c.log.Warn("cannot follow the rotation of the CA yet", "err", err)
 		}
 		now := c.opts.Clock()
+		if !creds.Lapsed(now) && !creds.Due(now) {
+			c.track("certificate-renewal").Done()
+		}
 		if !creds.Lapsed(now) && (!creds.Due(now) || time.Now().Before(next)) {
 			continue
 		}
-		if err := c.renew(ctx); err != nil && ctx.Err() == nil {
+		err = c.renew(ctx)
+		c.track("certificate-renewal").Note(err)
+		if err != nil && ctx.Err() == nil {
 			next = time.Now().Add(renewPause)
 			failures.Do(func() {
 				c.log.Error("the node's certificate was not renewed yet; check the clocks and start the other nodes",

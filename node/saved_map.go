@@ -28,7 +28,9 @@ func (n *Node) saveMap(saved *savedMap) {
 	if epoch, _ := view.Epoch(); n.rootServer.Epoch() < epoch {
 		return // the view came from another replica, and the local one does not have the rows yet
 	}
-	if _, err := n.host.StartFlush(); err != nil {
+	_, err := n.host.StartFlush()
+	n.track("metadata-flush").Note(err)
+	if err != nil {
 		n.log.Debug("cannot flush the cluster map", "err", err)
 		return
 	}
@@ -72,6 +74,7 @@ func (n *Node) saveAccess(ctx context.Context) {
 // that pile up would stall all writes.
 func (n *Node) flushRows(ctx context.Context) bool {
 	flushed, err := n.host.StartFlush()
+	n.track("metadata-flush").Note(err)
 	if err != nil {
 		n.log.Debug("cannot flush credentials and policies", "err", err)
 		return false

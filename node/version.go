@@ -51,7 +51,9 @@ func (n *Node) followVersion(saved *version.Cluster) {
 	if active <= *saved {
 		return
 	}
-	if err := n.stored.amend(func(id *Identity) { id.ClusterVersion, id.ClusterRelease = uint32(active), row.Release }); err != nil {
+	err := n.stored.amend(func(id *Identity) { id.ClusterVersion, id.ClusterRelease = uint32(active), row.Release })
+	n.track("saving-version").Note(err)
+	if err != nil {
 		n.log.Warn("cannot save the cluster version", "err", err)
 	} else {
 		*saved = active

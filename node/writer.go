@@ -21,6 +21,8 @@ func (n *Node) writerNumber(ctx context.Context) (uint32, error) {
 	if err := n.checkMapIsCurrent(ctx, mark); err != nil {
 		return 0, err
 	}
+	task := retry.Track(n.retries, store.WorkNodeStart, "the writer number")
+	defer task.Done()
 	for {
 		select {
 		case <-n.registered:
@@ -42,6 +44,7 @@ func (n *Node) writerNumber(ctx context.Context) (uint32, error) {
 			return w, err
 		}
 		n.noteQuorum(err)
+		task.Note(err)
 		retry.Sleep(ctx, time.Second)
 	}
 }

@@ -59,6 +59,8 @@ type ReportReply struct {
 	RootKeys          *RootKeyReport         `protobuf:"bytes,51,opt,name=root_keys,json=rootKeys,proto3" json:"root_keys,omitempty"`                                                                                                    // absent until the services start
 	Listeners         []*ListenerReport      `protobuf:"bytes,90,rep,name=listeners,proto3" json:"listeners,omitempty"`                                                                                                                  // absent until the services start
 	OffsiteTarget     string                 `protobuf:"bytes,56,opt,name=offsite_target,json=offsiteTarget,proto3" json:"offsite_target,omitempty"`
+	Stuck             []*StuckWork           `protobuf:"bytes,120,rep,name=stuck,proto3" json:"stuck,omitempty"` // the oldest of each kind
+	Devices           []*DeviceReport        `protobuf:"bytes,121,rep,name=devices,proto3" json:"devices,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -317,6 +319,174 @@ func (x *ReportReply) GetOffsiteTarget() string {
 	return ""
 }
 
+func (x *ReportReply) GetStuck() []*StuckWork {
+	if x != nil {
+		return x.Stuck
+	}
+	return nil
+}
+
+func (x *ReportReply) GetDevices() []*DeviceReport {
+	if x != nil {
+		return x.Devices
+	}
+	return nil
+}
+
+// DeviceReport is the hardware of a disk that the node has open, or has had open since its start.
+type DeviceReport struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Uuid          []byte                 `protobuf:"bytes,1,opt,name=uuid,proto3" json:"uuid,omitempty"`                             // of the disk
+	Device        string                 `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"`                         // such as /dev/sdb; empty if the filesystem has no block device
+	Serial        string                 `protobuf:"bytes,3,opt,name=serial,proto3" json:"serial,omitempty"`                         // empty if the kernel does not know it
+	LatencyUs     uint64                 `protobuf:"varint,4,opt,name=latency_us,json=latencyUs,proto3" json:"latency_us,omitempty"` // of a recent write with its sync; 0: not known
+	Released      bool                   `protobuf:"varint,5,opt,name=released,proto3" json:"released,omitempty"`                    // the node has closed it so that it can be unmounted
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeviceReport) Reset() {
+	*x = DeviceReport{}
+	mi := &file_health_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeviceReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeviceReport) ProtoMessage() {}
+
+func (x *DeviceReport) ProtoReflect() protoreflect.Message {
+	mi := &file_health_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeviceReport.ProtoReflect.Descriptor instead.
+func (*DeviceReport) Descriptor() ([]byte, []int) {
+	return file_health_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *DeviceReport) GetUuid() []byte {
+	if x != nil {
+		return x.Uuid
+	}
+	return nil
+}
+
+func (x *DeviceReport) GetDevice() string {
+	if x != nil {
+		return x.Device
+	}
+	return ""
+}
+
+func (x *DeviceReport) GetSerial() string {
+	if x != nil {
+		return x.Serial
+	}
+	return ""
+}
+
+func (x *DeviceReport) GetLatencyUs() uint64 {
+	if x != nil {
+		return x.LatencyUs
+	}
+	return 0
+}
+
+func (x *DeviceReport) GetReleased() bool {
+	if x != nil {
+		return x.Released
+	}
+	return false
+}
+
+// StuckWork is a retry loop that has made no progress for a minute.
+type StuckWork struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	Resource      string                 `protobuf:"bytes,2,opt,name=resource,proto3" json:"resource,omitempty"`         // empty for the work of a node or of the cluster
+	ForMs         int64                  `protobuf:"varint,3,opt,name=for_ms,json=forMs,proto3" json:"for_ms,omitempty"` // since its last progress
+	Error         string                 `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`               // of its last attempt
+	More          uint32                 `protobuf:"varint,5,opt,name=more,proto3" json:"more,omitempty"`                // how many of the same kind the report leaves out after it
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StuckWork) Reset() {
+	*x = StuckWork{}
+	mi := &file_health_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StuckWork) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StuckWork) ProtoMessage() {}
+
+func (x *StuckWork) ProtoReflect() protoreflect.Message {
+	mi := &file_health_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StuckWork.ProtoReflect.Descriptor instead.
+func (*StuckWork) Descriptor() ([]byte, []int) {
+	return file_health_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *StuckWork) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *StuckWork) GetResource() string {
+	if x != nil {
+		return x.Resource
+	}
+	return ""
+}
+
+func (x *StuckWork) GetForMs() int64 {
+	if x != nil {
+		return x.ForMs
+	}
+	return 0
+}
+
+func (x *StuckWork) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
+func (x *StuckWork) GetMore() uint32 {
+	if x != nil {
+		return x.More
+	}
+	return 0
+}
+
 // ListenerReport describes an open listener.
 type ListenerReport struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -331,7 +501,7 @@ type ListenerReport struct {
 
 func (x *ListenerReport) Reset() {
 	*x = ListenerReport{}
-	mi := &file_health_proto_msgTypes[1]
+	mi := &file_health_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -343,7 +513,7 @@ func (x *ListenerReport) String() string {
 func (*ListenerReport) ProtoMessage() {}
 
 func (x *ListenerReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[1]
+	mi := &file_health_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -356,7 +526,7 @@ func (x *ListenerReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListenerReport.ProtoReflect.Descriptor instead.
 func (*ListenerReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{1}
+	return file_health_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ListenerReport) GetName() string {
@@ -405,7 +575,7 @@ type RootKeyReport struct {
 
 func (x *RootKeyReport) Reset() {
 	*x = RootKeyReport{}
-	mi := &file_health_proto_msgTypes[2]
+	mi := &file_health_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -417,7 +587,7 @@ func (x *RootKeyReport) String() string {
 func (*RootKeyReport) ProtoMessage() {}
 
 func (x *RootKeyReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[2]
+	mi := &file_health_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -430,7 +600,7 @@ func (x *RootKeyReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RootKeyReport.ProtoReflect.Descriptor instead.
 func (*RootKeyReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{2}
+	return file_health_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *RootKeyReport) GetKeys() []*RootKeyState {
@@ -460,7 +630,7 @@ type RootKeyState struct {
 
 func (x *RootKeyState) Reset() {
 	*x = RootKeyState{}
-	mi := &file_health_proto_msgTypes[3]
+	mi := &file_health_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -472,7 +642,7 @@ func (x *RootKeyState) String() string {
 func (*RootKeyState) ProtoMessage() {}
 
 func (x *RootKeyState) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[3]
+	mi := &file_health_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -485,7 +655,7 @@ func (x *RootKeyState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RootKeyState.ProtoReflect.Descriptor instead.
 func (*RootKeyState) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{3}
+	return file_health_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *RootKeyState) GetName() string {
@@ -548,7 +718,7 @@ type ReplicaReport struct {
 
 func (x *ReplicaReport) Reset() {
 	*x = ReplicaReport{}
-	mi := &file_health_proto_msgTypes[4]
+	mi := &file_health_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -560,7 +730,7 @@ func (x *ReplicaReport) String() string {
 func (*ReplicaReport) ProtoMessage() {}
 
 func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[4]
+	mi := &file_health_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -573,7 +743,7 @@ func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaReport.ProtoReflect.Descriptor instead.
 func (*ReplicaReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{4}
+	return file_health_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ReplicaReport) GetGroup() uint32 {
@@ -700,7 +870,7 @@ type StallReport struct {
 
 func (x *StallReport) Reset() {
 	*x = StallReport{}
-	mi := &file_health_proto_msgTypes[5]
+	mi := &file_health_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -712,7 +882,7 @@ func (x *StallReport) String() string {
 func (*StallReport) ProtoMessage() {}
 
 func (x *StallReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[5]
+	mi := &file_health_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -725,7 +895,7 @@ func (x *StallReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StallReport.ProtoReflect.Descriptor instead.
 func (*StallReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{5}
+	return file_health_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *StallReport) GetDisk() uint32 {
@@ -759,7 +929,7 @@ type JournalReplicas struct {
 
 func (x *JournalReplicas) Reset() {
 	*x = JournalReplicas{}
-	mi := &file_health_proto_msgTypes[6]
+	mi := &file_health_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -771,7 +941,7 @@ func (x *JournalReplicas) String() string {
 func (*JournalReplicas) ProtoMessage() {}
 
 func (x *JournalReplicas) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[6]
+	mi := &file_health_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -784,7 +954,7 @@ func (x *JournalReplicas) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalReplicas.ProtoReflect.Descriptor instead.
 func (*JournalReplicas) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{6}
+	return file_health_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *JournalReplicas) GetDisks() []uint32 {
@@ -806,7 +976,7 @@ type VolumesReport struct {
 
 func (x *VolumesReport) Reset() {
 	*x = VolumesReport{}
-	mi := &file_health_proto_msgTypes[7]
+	mi := &file_health_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -818,7 +988,7 @@ func (x *VolumesReport) String() string {
 func (*VolumesReport) ProtoMessage() {}
 
 func (x *VolumesReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[7]
+	mi := &file_health_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -831,7 +1001,7 @@ func (x *VolumesReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VolumesReport.ProtoReflect.Descriptor instead.
 func (*VolumesReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{7}
+	return file_health_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *VolumesReport) GetProcess() string {
@@ -866,7 +1036,7 @@ type BacklogReport struct {
 
 func (x *BacklogReport) Reset() {
 	*x = BacklogReport{}
-	mi := &file_health_proto_msgTypes[8]
+	mi := &file_health_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -878,7 +1048,7 @@ func (x *BacklogReport) String() string {
 func (*BacklogReport) ProtoMessage() {}
 
 func (x *BacklogReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[8]
+	mi := &file_health_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -891,7 +1061,7 @@ func (x *BacklogReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BacklogReport.ProtoReflect.Descriptor instead.
 func (*BacklogReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{8}
+	return file_health_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *BacklogReport) GetMissing() []*MissingShards {
@@ -921,7 +1091,7 @@ type MissingShards struct {
 
 func (x *MissingShards) Reset() {
 	*x = MissingShards{}
-	mi := &file_health_proto_msgTypes[9]
+	mi := &file_health_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -933,7 +1103,7 @@ func (x *MissingShards) String() string {
 func (*MissingShards) ProtoMessage() {}
 
 func (x *MissingShards) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[9]
+	mi := &file_health_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -946,7 +1116,7 @@ func (x *MissingShards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissingShards.ProtoReflect.Descriptor instead.
 func (*MissingShards) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{9}
+	return file_health_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *MissingShards) GetPg() uint32 {
@@ -999,7 +1169,7 @@ type OwedReport struct {
 
 func (x *OwedReport) Reset() {
 	*x = OwedReport{}
-	mi := &file_health_proto_msgTypes[10]
+	mi := &file_health_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1011,7 +1181,7 @@ func (x *OwedReport) String() string {
 func (*OwedReport) ProtoMessage() {}
 
 func (x *OwedReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[10]
+	mi := &file_health_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1024,7 +1194,7 @@ func (x *OwedReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwedReport.ProtoReflect.Descriptor instead.
 func (*OwedReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{10}
+	return file_health_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *OwedReport) GetDebtsByLeft() map[uint32]uint64 {
@@ -1136,7 +1306,7 @@ type FillReport struct {
 
 func (x *FillReport) Reset() {
 	*x = FillReport{}
-	mi := &file_health_proto_msgTypes[11]
+	mi := &file_health_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1148,7 +1318,7 @@ func (x *FillReport) String() string {
 func (*FillReport) ProtoMessage() {}
 
 func (x *FillReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[11]
+	mi := &file_health_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1161,7 +1331,7 @@ func (x *FillReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FillReport.ProtoReflect.Descriptor instead.
 func (*FillReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{11}
+	return file_health_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *FillReport) GetPg() uint32 {
@@ -1233,7 +1403,7 @@ type PaceReport struct {
 
 func (x *PaceReport) Reset() {
 	*x = PaceReport{}
-	mi := &file_health_proto_msgTypes[12]
+	mi := &file_health_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1245,7 +1415,7 @@ func (x *PaceReport) String() string {
 func (*PaceReport) ProtoMessage() {}
 
 func (x *PaceReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[12]
+	mi := &file_health_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1258,7 +1428,7 @@ func (x *PaceReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaceReport.ProtoReflect.Descriptor instead.
 func (*PaceReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{12}
+	return file_health_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PaceReport) GetRecentBytes() float64 {
@@ -1314,7 +1484,7 @@ type DiskReport struct {
 
 func (x *DiskReport) Reset() {
 	*x = DiskReport{}
-	mi := &file_health_proto_msgTypes[13]
+	mi := &file_health_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1326,7 +1496,7 @@ func (x *DiskReport) String() string {
 func (*DiskReport) ProtoMessage() {}
 
 func (x *DiskReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[13]
+	mi := &file_health_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1339,7 +1509,7 @@ func (x *DiskReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskReport.ProtoReflect.Descriptor instead.
 func (*DiskReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{13}
+	return file_health_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *DiskReport) GetDisk() uint32 {
@@ -1477,7 +1647,7 @@ type HostReport struct {
 
 func (x *HostReport) Reset() {
 	*x = HostReport{}
-	mi := &file_health_proto_msgTypes[14]
+	mi := &file_health_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1489,7 +1659,7 @@ func (x *HostReport) String() string {
 func (*HostReport) ProtoMessage() {}
 
 func (x *HostReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[14]
+	mi := &file_health_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1502,7 +1672,7 @@ func (x *HostReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostReport.ProtoReflect.Descriptor instead.
 func (*HostReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{14}
+	return file_health_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *HostReport) GetHost() string {
@@ -1570,7 +1740,7 @@ type ProcessReport struct {
 
 func (x *ProcessReport) Reset() {
 	*x = ProcessReport{}
-	mi := &file_health_proto_msgTypes[15]
+	mi := &file_health_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1582,7 +1752,7 @@ func (x *ProcessReport) String() string {
 func (*ProcessReport) ProtoMessage() {}
 
 func (x *ProcessReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[15]
+	mi := &file_health_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1595,7 +1765,7 @@ func (x *ProcessReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessReport.ProtoReflect.Descriptor instead.
 func (*ProcessReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{15}
+	return file_health_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ProcessReport) GetPid() uint32 {
@@ -1645,7 +1815,7 @@ var File_health_proto protoreflect.FileDescriptor
 const file_health_proto_rawDesc = "" +
 	"\n" +
 	"\fhealth.proto\x12\x05cairn\x1a\n" +
-	"call.proto\x1a\tjob.proto\x1a\vscrub.proto\"\xf0\v\n" +
+	"call.proto\x1a\tjob.proto\x1a\vscrub.proto\"\xc7\f\n" +
 	"\vReportReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x14\n" +
 	"\x05build\x18\x02 \x01(\tR\x05build\x12\x19\n" +
@@ -1684,13 +1854,28 @@ const file_health_proto_rawDesc = "" +
 	"split_from\x18< \x03(\rR\tsplitFrom\x121\n" +
 	"\troot_keys\x183 \x01(\v2\x14.cairn.RootKeyReportR\brootKeys\x123\n" +
 	"\tlisteners\x18Z \x03(\v2\x15.cairn.ListenerReportR\tlisteners\x12%\n" +
-	"\x0eoffsite_target\x188 \x01(\tR\roffsiteTarget\x1aD\n" +
+	"\x0eoffsite_target\x188 \x01(\tR\roffsiteTarget\x12&\n" +
+	"\x05stuck\x18x \x03(\v2\x10.cairn.StuckWorkR\x05stuck\x12-\n" +
+	"\adevices\x18y \x03(\v2\x13.cairn.DeviceReportR\adevices\x1aD\n" +
 	"\x16CertificateExpiryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1aC\n" +
 	"\x15CertificateStartEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01J\x04\b\"\x10#\"\x9c\x01\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01J\x04\b\"\x10#\"\x8d\x01\n" +
+	"\fDeviceReport\x12\x12\n" +
+	"\x04uuid\x18\x01 \x01(\fR\x04uuid\x12\x16\n" +
+	"\x06device\x18\x02 \x01(\tR\x06device\x12\x16\n" +
+	"\x06serial\x18\x03 \x01(\tR\x06serial\x12\x1d\n" +
+	"\n" +
+	"latency_us\x18\x04 \x01(\x04R\tlatencyUs\x12\x1a\n" +
+	"\breleased\x18\x05 \x01(\bR\breleased\"|\n" +
+	"\tStuckWork\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x1a\n" +
+	"\bresource\x18\x02 \x01(\tR\bresource\x12\x15\n" +
+	"\x06for_ms\x18\x03 \x01(\x03R\x05forMs\x12\x14\n" +
+	"\x05error\x18\x04 \x01(\tR\x05error\x12\x12\n" +
+	"\x04more\x18\x05 \x01(\rR\x04more\"\x9c\x01\n" +
 	"\x0eListenerReport\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x10\n" +
@@ -1857,74 +2042,78 @@ func file_health_proto_rawDescGZIP() []byte {
 	return file_health_proto_rawDescData
 }
 
-var file_health_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
+var file_health_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
 var file_health_proto_goTypes = []any{
 	(*ReportReply)(nil),     // 0: cairn.ReportReply
-	(*ListenerReport)(nil),  // 1: cairn.ListenerReport
-	(*RootKeyReport)(nil),   // 2: cairn.RootKeyReport
-	(*RootKeyState)(nil),    // 3: cairn.RootKeyState
-	(*ReplicaReport)(nil),   // 4: cairn.ReplicaReport
-	(*StallReport)(nil),     // 5: cairn.StallReport
-	(*JournalReplicas)(nil), // 6: cairn.JournalReplicas
-	(*VolumesReport)(nil),   // 7: cairn.VolumesReport
-	(*BacklogReport)(nil),   // 8: cairn.BacklogReport
-	(*MissingShards)(nil),   // 9: cairn.MissingShards
-	(*OwedReport)(nil),      // 10: cairn.OwedReport
-	(*FillReport)(nil),      // 11: cairn.FillReport
-	(*PaceReport)(nil),      // 12: cairn.PaceReport
-	(*DiskReport)(nil),      // 13: cairn.DiskReport
-	(*HostReport)(nil),      // 14: cairn.HostReport
-	(*ProcessReport)(nil),   // 15: cairn.ProcessReport
-	nil,                     // 16: cairn.ReportReply.CertificateExpiryEntry
-	nil,                     // 17: cairn.ReportReply.CertificateStartEntry
-	nil,                     // 18: cairn.VolumesReport.AbandonedEntry
-	nil,                     // 19: cairn.OwedReport.DebtsByLeftEntry
-	nil,                     // 20: cairn.OwedReport.HeldDeletesEntry
-	nil,                     // 21: cairn.OwedReport.DebtsByDiskEntry
-	nil,                     // 22: cairn.DiskReport.DamagedSlotsEntry
-	(*MetaScrubReport)(nil), // 23: cairn.MetaScrubReport
-	(*JobReport)(nil),       // 24: cairn.JobReport
-	(*ScrubReport)(nil),     // 25: cairn.ScrubReport
-	(*Empty)(nil),           // 26: cairn.Empty
+	(*DeviceReport)(nil),    // 1: cairn.DeviceReport
+	(*StuckWork)(nil),       // 2: cairn.StuckWork
+	(*ListenerReport)(nil),  // 3: cairn.ListenerReport
+	(*RootKeyReport)(nil),   // 4: cairn.RootKeyReport
+	(*RootKeyState)(nil),    // 5: cairn.RootKeyState
+	(*ReplicaReport)(nil),   // 6: cairn.ReplicaReport
+	(*StallReport)(nil),     // 7: cairn.StallReport
+	(*JournalReplicas)(nil), // 8: cairn.JournalReplicas
+	(*VolumesReport)(nil),   // 9: cairn.VolumesReport
+	(*BacklogReport)(nil),   // 10: cairn.BacklogReport
+	(*MissingShards)(nil),   // 11: cairn.MissingShards
+	(*OwedReport)(nil),      // 12: cairn.OwedReport
+	(*FillReport)(nil),      // 13: cairn.FillReport
+	(*PaceReport)(nil),      // 14: cairn.PaceReport
+	(*DiskReport)(nil),      // 15: cairn.DiskReport
+	(*HostReport)(nil),      // 16: cairn.HostReport
+	(*ProcessReport)(nil),   // 17: cairn.ProcessReport
+	nil,                     // 18: cairn.ReportReply.CertificateExpiryEntry
+	nil,                     // 19: cairn.ReportReply.CertificateStartEntry
+	nil,                     // 20: cairn.VolumesReport.AbandonedEntry
+	nil,                     // 21: cairn.OwedReport.DebtsByLeftEntry
+	nil,                     // 22: cairn.OwedReport.HeldDeletesEntry
+	nil,                     // 23: cairn.OwedReport.DebtsByDiskEntry
+	nil,                     // 24: cairn.DiskReport.DamagedSlotsEntry
+	(*MetaScrubReport)(nil), // 25: cairn.MetaScrubReport
+	(*JobReport)(nil),       // 26: cairn.JobReport
+	(*ScrubReport)(nil),     // 27: cairn.ScrubReport
+	(*Empty)(nil),           // 28: cairn.Empty
 }
 var file_health_proto_depIdxs = []int32{
-	4,  // 0: cairn.ReportReply.replicas:type_name -> cairn.ReplicaReport
-	13, // 1: cairn.ReportReply.disks:type_name -> cairn.DiskReport
-	14, // 2: cairn.ReportReply.host:type_name -> cairn.HostReport
-	15, // 3: cairn.ReportReply.process:type_name -> cairn.ProcessReport
-	11, // 4: cairn.ReportReply.fills:type_name -> cairn.FillReport
-	12, // 5: cairn.ReportReply.pace:type_name -> cairn.PaceReport
-	23, // 6: cairn.ReportReply.meta_scrubs:type_name -> cairn.MetaScrubReport
-	24, // 7: cairn.ReportReply.orphans:type_name -> cairn.JobReport
-	16, // 8: cairn.ReportReply.certificate_expiry:type_name -> cairn.ReportReply.CertificateExpiryEntry
-	5,  // 9: cairn.ReportReply.stalls:type_name -> cairn.StallReport
-	6,  // 10: cairn.ReportReply.journals:type_name -> cairn.JournalReplicas
-	6,  // 11: cairn.ReportReply.open_journals:type_name -> cairn.JournalReplicas
-	7,  // 12: cairn.ReportReply.volumes:type_name -> cairn.VolumesReport
-	17, // 13: cairn.ReportReply.certificate_start:type_name -> cairn.ReportReply.CertificateStartEntry
-	2,  // 14: cairn.ReportReply.root_keys:type_name -> cairn.RootKeyReport
-	1,  // 15: cairn.ReportReply.listeners:type_name -> cairn.ListenerReport
-	3,  // 16: cairn.RootKeyReport.keys:type_name -> cairn.RootKeyState
-	10, // 17: cairn.ReplicaReport.owed:type_name -> cairn.OwedReport
-	8,  // 18: cairn.ReplicaReport.backlog:type_name -> cairn.BacklogReport
-	18, // 19: cairn.VolumesReport.abandoned:type_name -> cairn.VolumesReport.AbandonedEntry
-	9,  // 20: cairn.VolumesReport.missing:type_name -> cairn.MissingShards
-	9,  // 21: cairn.BacklogReport.missing:type_name -> cairn.MissingShards
-	19, // 22: cairn.OwedReport.debts_by_left:type_name -> cairn.OwedReport.DebtsByLeftEntry
-	20, // 23: cairn.OwedReport.held_deletes:type_name -> cairn.OwedReport.HeldDeletesEntry
-	24, // 24: cairn.OwedReport.debts:type_name -> cairn.JobReport
-	24, // 25: cairn.OwedReport.deletes:type_name -> cairn.JobReport
-	21, // 26: cairn.OwedReport.debts_by_disk:type_name -> cairn.OwedReport.DebtsByDiskEntry
-	25, // 27: cairn.DiskReport.scrub:type_name -> cairn.ScrubReport
-	24, // 28: cairn.DiskReport.compaction:type_name -> cairn.JobReport
-	22, // 29: cairn.DiskReport.damaged_slots:type_name -> cairn.DiskReport.DamagedSlotsEntry
-	26, // 30: cairn.Health.Report:input_type -> cairn.Empty
-	0,  // 31: cairn.Health.Report:output_type -> cairn.ReportReply
-	31, // [31:32] is the sub-list for method output_type
-	30, // [30:31] is the sub-list for method input_type
-	30, // [30:30] is the sub-list for extension type_name
-	30, // [30:30] is the sub-list for extension extendee
-	0,  // [0:30] is the sub-list for field type_name
+	6,  // 0: cairn.ReportReply.replicas:type_name -> cairn.ReplicaReport
+	15, // 1: cairn.ReportReply.disks:type_name -> cairn.DiskReport
+	16, // 2: cairn.ReportReply.host:type_name -> cairn.HostReport
+	17, // 3: cairn.ReportReply.process:type_name -> cairn.ProcessReport
+	13, // 4: cairn.ReportReply.fills:type_name -> cairn.FillReport
+	14, // 5: cairn.ReportReply.pace:type_name -> cairn.PaceReport
+	25, // 6: cairn.ReportReply.meta_scrubs:type_name -> cairn.MetaScrubReport
+	26, // 7: cairn.ReportReply.orphans:type_name -> cairn.JobReport
+	18, // 8: cairn.ReportReply.certificate_expiry:type_name -> cairn.ReportReply.CertificateExpiryEntry
+	7,  // 9: cairn.ReportReply.stalls:type_name -> cairn.StallReport
+	8,  // 10: cairn.ReportReply.journals:type_name -> cairn.JournalReplicas
+	8,  // 11: cairn.ReportReply.open_journals:type_name -> cairn.JournalReplicas
+	9,  // 12: cairn.ReportReply.volumes:type_name -> cairn.VolumesReport
+	19, // 13: cairn.ReportReply.certificate_start:type_name -> cairn.ReportReply.CertificateStartEntry
+	4,  // 14: cairn.ReportReply.root_keys:type_name -> cairn.RootKeyReport
+	3,  // 15: cairn.ReportReply.listeners:type_name -> cairn.ListenerReport
+	2,  // 16: cairn.ReportReply.stuck:type_name -> cairn.StuckWork
+	1,  // 17: cairn.ReportReply.devices:type_name -> cairn.DeviceReport
+	5,  // 18: cairn.RootKeyReport.keys:type_name -> cairn.RootKeyState
+	12, // 19: cairn.ReplicaReport.owed:type_name -> cairn.OwedReport
+	10, // 20: cairn.ReplicaReport.backlog:type_name -> cairn.BacklogReport
+	20, // 21: cairn.VolumesReport.abandoned:type_name -> cairn.VolumesReport.AbandonedEntry
+	11, // 22: cairn.VolumesReport.missing:type_name -> cairn.MissingShards
+	11, // 23: cairn.BacklogReport.missing:type_name -> cairn.MissingShards
+	21, // 24: cairn.OwedReport.debts_by_left:type_name -> cairn.OwedReport.DebtsByLeftEntry
+	22, // 25: cairn.OwedReport.held_deletes:type_name -> cairn.OwedReport.HeldDeletesEntry
+	26, // 26: cairn.OwedReport.debts:type_name -> cairn.JobReport
+	26, // 27: cairn.OwedReport.deletes:type_name -> cairn.JobReport
+	23, // 28: cairn.OwedReport.debts_by_disk:type_name -> cairn.OwedReport.DebtsByDiskEntry
+	27, // 29: cairn.DiskReport.scrub:type_name -> cairn.ScrubReport
+	26, // 30: cairn.DiskReport.compaction:type_name -> cairn.JobReport
+	24, // 31: cairn.DiskReport.damaged_slots:type_name -> cairn.DiskReport.DamagedSlotsEntry
+	28, // 32: cairn.Health.Report:input_type -> cairn.Empty
+	0,  // 33: cairn.Health.Report:output_type -> cairn.ReportReply
+	33, // [33:34] is the sub-list for method output_type
+	32, // [32:33] is the sub-list for method input_type
+	32, // [32:32] is the sub-list for extension type_name
+	32, // [32:32] is the sub-list for extension extendee
+	0,  // [0:32] is the sub-list for field type_name
 }
 
 func init() { file_health_proto_init() }
@@ -1941,7 +2130,7 @@ func file_health_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_health_proto_rawDesc), len(file_health_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   23,
+			NumMessages:   25,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

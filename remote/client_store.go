@@ -186,6 +186,9 @@ func (c *Client) CommitNames(context.Context, ...store.NameChange) error {
 // AddWorker assigns nothing: background jobs run on nodes.
 func (c *Client) AddWorker(store.JobSpec, store.Worker) (remove func()) { return func() {} }
 
+// Retries returns nil: a client logs its own failures.
+func (c *Client) Retries() store.Retries { return nil }
+
 // ListJobs is denied.
 func (c *Client) ListJobs(context.Context) (store.JobList, error) {
 	return store.JobList{}, denied("list jobs")

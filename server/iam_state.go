@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -50,10 +51,13 @@ func (s *Server) saveIAM(life context.Context, limit time.Duration) {
 	ctx, cancel := context.WithTimeout(life, limit)
 	defer cancel()
 	err := s.iam.SaveSignOuts(ctx, clustertime.Now())
+	retry.Track(s.node.Retries(), "console-sign-outs", "").Note(err)
 	if err != nil && life.Err() == nil {
 		s.cfg.Logger.Warn("cannot tell the other nodes of a console sign-out yet", "err", err)
 	}
-	if err := s.iam.SaveKeyUses(ctx, clustertime.Now()); err != nil {
+	err = s.iam.SaveKeyUses(ctx, clustertime.Now())
+	retry.Track(s.node.Retries(), "access-key-usage", "").Note(err)
+	if err != nil {
 		s.cfg.Logger.Debug("cannot save the last-used times of access keys yet", "err", err)
 	}
 }

@@ -169,7 +169,7 @@ const migrationWait = 10 * time.Second
 func (s *Server) migrate(ctx context.Context) {
 	cfg := olddata.Config{
 		EachName: s.node.Root().View().EachName, Files: catalog.New(s.cfg.Engine.Store(), s.cfg.Logger),
-		IAM: s.iam, Region: s.cfg.Settings.Region, Logger: s.cfg.Logger,
+		IAM: s.iam, Region: s.cfg.Settings.Region, Logger: s.cfg.Logger, Retries: s.node.Retries(),
 	}
 	life, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
@@ -192,8 +192,11 @@ func (s *Server) migrate(ctx context.Context) {
 // nodes return one by one, and a node that exits meanwhile may be the one that the quorum lacks.
 func (s *Server) onceAvailable(ctx context.Context, step func(context.Context) error) error {
 	backoff := retry.Exponential(100*time.Millisecond, 5*time.Second)
+	task := retry.Track(s.node.Retries(), store.WorkNodeStart, "the services")
+	defer task.Done()
 	for {
 		err := step(ctx)
+		task.Note(err)
 		if !store.Is(err, store.KindUnavailable) && !store.Is(err, store.KindTimeout) {
 			return err
 		}

@@ -42,6 +42,7 @@ func (s *Server) startAdmin() (err error) {
 		Addr: set.Admin, Dir: set.Dir, Day: set.LifecycleDay, Nodes: s.cfg.Nodes, Cell: s.cfg.Dev,
 		IAM: s.iam, Keys: s.kms, BucketKeys: s.bucketKeys, RootKeys: s.cfg.RootKeys, Targets: s.targets, Probe: gateway.Probe,
 		Gatherer: s.metrics, Logger: s.cfg.Logger, Inspector: s.inspector, Console: s.console, Identity: s.clusterIdentity,
+		Retries: s.node.Retries(),
 	})
 	return err
 }

@@ -21,6 +21,9 @@ type Jobs interface {
 
 	// ListJobs returns the status of the workers of all processes.
 	ListJobs(ctx context.Context) (JobList, error)
+
+	// Retries returns where this process reports work that fails, or nil if no status shows it.
+	Retries() Retries
 }
 
 // JobSpec describes a kind of background work.

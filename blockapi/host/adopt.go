@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -55,6 +56,8 @@ func (h *Host) watchOwners() {
 	var handled bool
 	var next time.Time
 	backoff := retry.Exponential(watchEvery, tidyEvery)
+	adoptions := retry.TrackEach(h.cfg.Store.Retries(), "volume-recovery")
+	defer adoptions.Done()
 	for retry.Sleep(h.life, watchEvery+rand.N(watchEvery/2)) == nil {
 		now := h.trouble()
 		if seen != nil && !now.same(seen) {
@@ -69,7 +72,10 @@ func (h *Host) watchOwners() {
 			continue
 		}
 		opening := h.opensAny(now.abandoned) // adoptAll skips an opening, which may yet fail
-		switch err := h.adoptAll(h.life, now); {
+		results := map[string]error{}
+		err := h.adoptAll(h.life, now, results)
+		adoptions.Note(results)
+		switch {
 		case err == nil:
 			handled = !opening && !h.opensAny(now.abandoned)
 			next = time.Now().Add(backoff.Next())
@@ -84,8 +90,10 @@ func (h *Host) watchOwners() {
 
 // adoptAll goes through the volumes that have ever had an owner. One that has none now may have a
 // journal too: an opening that fails releases the volume, and its process may have died since.
-func (h *Host) adoptAll(ctx context.Context, t *trouble) error {
+// It adds the errors to results, by resource.
+func (h *Host) adoptAll(ctx context.Context, t *trouble, results map[string]error) error {
 	families, err := h.cfg.Catalog.Families(ctx, "", false)
+	results[""] = err
 	errs := []error{err}
 	for _, ns := range families {
 		err := h.rows.EachVolume(ctx, ns, 0, func(v *machine.Volume) error {
@@ -101,6 +109,7 @@ func (h *Host) adoptAll(ctx context.Context, t *trouble) error {
 				return err
 			}
 			errs = append(errs, err)
+			results["volume "+id.String()] = err
 			return nil
 		})
 		if errors.Is(err, errJournalsKept) {
@@ -108,6 +117,7 @@ func (h *Host) adoptAll(ctx context.Context, t *trouble) error {
 		}
 		if !store.Is(err, store.KindNotFound) {
 			errs = append(errs, err)
+			results[""] = cmp.Or(results[""], err)
 		}
 	}
 	return errors.Join(errs...)

@@ -29,8 +29,11 @@ const reasonBusy = "busy"
 // waits.
 func (p *place) search(t *task) {
 	began := time.Now()
+	opening := retry.Track(p.host.cfg.Store.Retries(), store.WorkVolumeOpen, "volume "+p.id.String())
+	defer opening.Done()
 	for pause := newBackoff(); ; {
 		s, err := p.look(t)
+		opening.NoteSince(began, err)
 		p.noteClaim(t, s, err)
 		if err != nil && passes(err) && p.host.life.Err() == nil {
 			if !p.deserted(t) {

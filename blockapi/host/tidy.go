@@ -9,6 +9,7 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/blockapi/volume"
 	"github.com/cairn-storage/cairn/internal/clustertime"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/internal/schedule"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -37,6 +38,8 @@ func (h *Host) tidy() {
 	jobs.Add(catalog.FamilyJob("volume-space", h.tidyFamily), schedule.Periodic("volume-orphan-journals", time.Hour, h.dropOrphanLogs))
 	logs := time.NewTicker(tidyEvery)
 	defer logs.Stop()
+	drops := retry.Track(h.cfg.Store.Retries(), "volume-journal-removal", "")
+	defer drops.Done()
 	for {
 		select {
 		case <-h.untidy:
@@ -49,7 +52,9 @@ func (h *Host) tidy() {
 				h.later(err)
 			}
 		case <-logs.C:
-			h.later(h.dropChangedLogs(h.life))
+			err := h.dropChangedLogs(h.life)
+			drops.Note(err)
+			h.later(err)
 		case <-h.life.Done():
 			return
 		}

@@ -33,6 +33,8 @@ const (
 func (v *Volume) compactor() {
 	tick := time.NewTicker(compactEvery)
 	defer tick.Stop()
+	task := v.track("volume-compaction")
+	defer task.Done()
 	var flushes uint64
 	for quiet := 0; ; quiet++ {
 		select {
@@ -51,9 +53,12 @@ func (v *Volume) compactor() {
 			flushes, quiet = n, 0
 		}
 		if quiet > 1 && quiet%daily != 0 {
+			task.Done()
 			continue
 		}
-		if err := v.compact(v.ctx); err != nil && v.ctx.Err() == nil {
+		err := v.compact(v.ctx)
+		task.Note(err)
+		if err != nil && v.ctx.Err() == nil {
 			v.cfg.Logger.Info("compaction stopped, and is tried again later", "family", v.family.ID(), "volume", v.branch, "err", err)
 		}
 	}

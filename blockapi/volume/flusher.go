@@ -6,6 +6,7 @@ import (
 
 	"github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (
@@ -31,12 +32,15 @@ const (
 // flusher moves layers into the rows, one after the other.
 func (v *Volume) flusher() {
 	backoff := retry.Exponential(flushDelay, maxDelay)
+	task := v.track(store.WorkVolumeFlush)
+	defer task.Done()
 	for v.ctx.Err() == nil {
 		l, wait := v.due()
 		wake := v.wake
 		if l != nil {
 			err := v.flushLayer(v.ctx, l)
 			v.report(err)
+			task.Note(err)
 			if v.flushFailed(err) {
 				backoff.LimitNext(fullDelay)
 				if !v.punchAhead(v.ctx) {
@@ -54,6 +58,11 @@ func (v *Volume) flusher() {
 		}
 		retry.SleepOrWake(v.ctx, wait, wake)
 	}
+}
+
+// track returns the task of one of the volume's loops.
+func (v *Volume) track(kind string) retry.Task {
+	return retry.Track(v.cfg.Store.Retries(), kind, "volume "+machine.FormatID(machine.VolumePrefix, v.family, uint32(v.branch)))
 }
 
 // report logs when flushes begin to fail and when they succeed again. Writers only get

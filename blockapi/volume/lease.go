@@ -15,6 +15,8 @@ import (
 func (v *Volume) renewer() {
 	tick := time.NewTicker(v.cfg.Lease / 3)
 	defer tick.Stop()
+	task := v.track("volume-lease")
+	defer task.Done()
 	for {
 		select {
 		case <-tick.C:
@@ -33,6 +35,7 @@ func (v *Volume) renewer() {
 		}
 		began := v.cfg.Clock()
 		err := v.rows.Renew(v.ctx, v.family, &machine.Renew{Branch: v.branch, Epoch: v.epoch, Lease: uint32(v.cfg.Lease.Milliseconds())})
+		task.Note(err)
 		if err == nil {
 			v.leasedFrom(began)
 		} else {

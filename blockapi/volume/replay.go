@@ -6,6 +6,7 @@ import (
 	"github.com/cairn-storage/cairn/blockapi/machine"
 	"github.com/cairn-storage/cairn/blockapi/volume/overlay"
 	"github.com/cairn-storage/cairn/blockapi/volume/wal"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // recover brings the journal's records into memory and opens the log behind them. If
@@ -14,7 +15,7 @@ import (
 func (v *Volume) recover(ctx context.Context, t *machine.Takeover) (gap bool, err error) {
 	cfg := &wal.Config{
 		Journals: v.cfg.Journals, Rows: v.rows, Family: v.family, Branch: v.branch, Epoch: v.epoch, Key: v.pages.Key,
-		Urge: v.urge, Lost: v.lose,
+		Urge: v.urge, Lost: v.lose, Task: v.track(store.WorkVolumeJournal),
 	}
 	r, err := wal.Recover(ctx, cfg, t)
 	if err != nil {

@@ -5,6 +5,9 @@
 // returned. Nothing is allocated and no timer is started until the first wait, so a loop whose
 // first attempt succeeds costs nothing. Timers are not pooled, so the package works inside
 // testing/synctest.
+//
+// A loop of the server that has no limit on its attempts passes the result of each to a [Task].
+// The node's [Tracker] collects them, and the status shows what has made no progress for a minute.
 package retry
 
 import (

@@ -2,7 +2,8 @@
 //
 // A [Job] runs for a resource when [store.Jobs] assigns the resource to this process, when the resource
 // changes, and when the time has come that the last run returned. A resource whose job has returned
-// [Idle] has no timer and no goroutine. A run that fails is repeated with exponential backoff.
+// [Idle] has no timer and no goroutine. A run that fails is repeated with exponential backoff,
+// and reported to [store.Retries].
 //
 // # What a job must do
 //

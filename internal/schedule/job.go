@@ -77,6 +77,8 @@ type Run struct {
 	Progressed bool
 	// IsIdle reports, at any later time, whether this process still has the job and no run is pending.
 	IsIdle func() bool
+
+	queue *queue // nil in [RunAll]
 }
 
 // Next says when a job runs again, unless a change comes first.

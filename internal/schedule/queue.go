@@ -62,6 +62,8 @@ type task struct {
 
 	failures int
 	err      error
+	// firstFailed and lastFailed are when the first and the last of those runs ended.
+	firstFailed, lastFailed time.Time
 }
 
 // Assign implements [store.Worker].
@@ -80,6 +82,9 @@ func (q *queue) Assign(n store.Name) {
 	if t == nil {
 		t = &task{}
 		q.tasks[n.ID] = t
+	}
+	if t.resource.Name != n.Name {
+		q.withdrawLocked(t)
 	}
 	t.resource = n
 	t.dropped = false
@@ -132,6 +137,7 @@ func (q *queue) dropLocked(t *task) {
 		return
 	}
 	t.dropped = true
+	q.withdrawLocked(t)
 	delete(q.stuck, t)
 	t.stopTimer()
 	if t.cancel == nil {
@@ -212,6 +218,7 @@ func (q *queue) noteLong(t *task) {
 	defer q.mu.Unlock()
 	if t.cancel != nil && time.Since(t.started) >= longRun {
 		q.long[t] = true
+		q.withdrawLocked(t) // it has got past the error
 		q.dispatchLocked()
 	}
 }
@@ -221,7 +228,7 @@ func (q *queue) startLocked(t *task) {
 	t.cancel = cancel
 	t.woken = make(chan struct{}, 1)
 	t.started = time.Now()
-	run := &Run{Resource: t.resource, Token: q.s.NewToken(), Changed: t.changed, Woken: t.woken, IsIdle: func() bool { return q.isIdle(t) }}
+	run := &Run{Resource: t.resource, Token: q.s.NewToken(), Changed: t.changed, Woken: t.woken, IsIdle: func() bool { return q.isIdle(t) }, queue: q}
 	if !t.replaced {
 		run.Memo = t.memo
 	}
@@ -255,6 +262,7 @@ func (q *queue) finish(t *task, run *Run, next Next, err error) {
 	t.woken = nil
 	t.memo = run.Memo
 	if run.Progressed || time.Since(t.started) >= healthyRun {
+		q.withdrawLocked(t)
 		t.failures = 0
 	}
 	switch {
@@ -265,10 +273,14 @@ func (q *queue) finish(t *task, run *Run, next Next, err error) {
 		t.changed = t.changed || run.Changed
 		t.err = err
 		t.failures++
+		q.reportLocked(t)
 		next = After(q.backoff(t.failures), "")
 	case !next.blocked:
+		q.withdrawLocked(t)
 		t.err = nil
 		t.failures = 0
+	case time.Since(t.lastFailed) >= longRun: // so has the run of another process
+		q.withdrawLocked(t)
 	}
 	delete(q.stuck, t)
 	if t.failures >= stuckAfter {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/diskfs"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/rpc"
@@ -47,6 +48,8 @@ type Server struct {
 	// Simulated says that the node shares its process with others, and stands for a host with
 	// drives of its own. It is set before the first Add.
 	Simulated bool
+	// Retries learns of maintenance that fails. It may be set before the first Add.
+	Retries store.Retries
 
 	log  *slog.Logger
 	self placement.NodeID
@@ -125,12 +128,16 @@ func (s *Server) Remove(d *disk.Disk) error {
 func (s *Server) maintain(ctx context.Context, d *disk.Disk, path string) {
 	tick := time.NewTicker(maintainEvery)
 	defer tick.Stop()
+	task := retry.Track(s.Retries, "disk-maintenance", "disk "+path)
+	defer task.Done()
 	logged := d.Found()
 	for {
 		select {
 		case <-tick.C:
 			logged = s.logFindings(d, path, logged)
-			if err := d.Maintain(ctx); err != nil && ctx.Err() == nil {
+			err := d.Maintain(ctx)
+			task.Note(err)
+			if err != nil && ctx.Err() == nil {
 				s.log.Warn("disk maintenance", "disk", path, "err", err)
 			}
 		case <-ctx.Done():

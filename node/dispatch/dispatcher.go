@@ -28,6 +28,7 @@ type Dispatcher struct {
 	view    *root.View
 	server  *meta.Server
 	rows    *meta.Client
+	retries store.Retries
 	lessor  lessor
 	stop    context.CancelFunc
 	running parallel.Group
@@ -56,9 +57,10 @@ type news struct {
 }
 
 // Start returns the dispatcher of a node. Close it.
-func Start(f fabric.Fabric, view *root.View, server *meta.Server, rows *meta.Client) *Dispatcher {
+func Start(f fabric.Fabric, view *root.View, server *meta.Server, rows *meta.Client, retries store.Retries) *Dispatcher {
 	d := &Dispatcher{
-		fabric: f, view: view, server: server, rows: rows, pollers: map[uint32]*poller{}, wake: make(chan struct{}, 1),
+		retries: retries,
+		fabric:  f, view: view, server: server, rows: rows, pollers: map[uint32]*poller{}, wake: make(chan struct{}, 1),
 		lessor: lessor{self: f.Self(), leads: server.Leads, groups: map[uint32]ledGroup{}},
 	}
 	server.Observe(&meta.Observer{Committed: d.lessor.committed, LeaderChanged: d.leaderChanged})
@@ -272,3 +274,6 @@ func (d *Dispatcher) homeLocked(resource store.Name, ns store.NS) *poller {
 	}
 	return d.pollers[d.groups[resource.ID%uint64(len(d.groups))]]
 }
+
+// Retries implements [store.Jobs].
+func (d *Dispatcher) Retries() store.Retries { return d.retries }

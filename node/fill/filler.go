@@ -3,11 +3,13 @@ package fill
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"sync"
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/killpoint"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/blob"
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/root"
@@ -28,6 +30,7 @@ type Config struct {
 	Used     UsedFunc
 	Refs     RefsFunc
 	Logger   *slog.Logger
+	Retries  store.Retries // may be nil
 
 	// Kept asks the owner of a blob, linearizably, whether a journal may name it; see [store.Keeper].
 	Kept func(context.Context, store.Owner, store.BlobID) (bool, error)
@@ -159,6 +162,7 @@ func (f *Filler) look(ctx context.Context) {
 	defer f.mu.Unlock()
 	for key, p := range f.jobs {
 		if !wanted[key] && !p.running {
+			f.track(p).Done()
 			delete(f.jobs, key)
 			delete(f.verifications, key)
 		}
@@ -178,6 +182,9 @@ func (f *Filler) begin(ctx context.Context, key slotKey, pg *placement.PG, d pla
 		return
 	}
 	last := p
+	if last != nil && last.Disk != d {
+		f.track(last).Done()
+	}
 	p = &Progress{PG: pg.ID, Slot: key.slot, Disk: d, Gen: pg.Gen, Started: time.Now(), encoding: pg.Encoding, running: true, urgent: urgent}
 	p.partial = &partialCursor{}
 	if last != nil {
@@ -204,6 +211,11 @@ func (f *Filler) job(ctx context.Context, p *Progress, pg *placement.PG) {
 	}
 	err := run(ctx, p, pg)
 	superseded := errors.Is(err, errSuperseded)
+	if err == nil || superseded {
+		f.track(p).Done()
+	} else {
+		f.track(p).Note(err)
+	}
 	f.mu.Lock()
 	p.running = false
 	if err != nil {
@@ -224,6 +236,14 @@ func (f *Filler) job(ctx context.Context, p *Progress, pg *placement.PG) {
 	case ctx.Err() == nil && !superseded:
 		f.cfg.Logger.Warn(failed, "pg", pg.ID, "slot", p.Slot, "disk", p.Disk, "err", err)
 	}
+}
+
+// track returns the task of a job.
+func (f *Filler) track(p *Progress) retry.Task {
+	if p.Slot == wholeGroup {
+		return retry.Track(f.cfg.Retries, "re-encoding", fmt.Sprintf("placement group %d", p.PG))
+	}
+	return retry.Track(f.cfg.Retries, "backfill", fmt.Sprintf("placement group %d to disk %d", p.PG, p.Disk))
 }
 
 // urgent reports whether a job must not be held back. A second failure makes it so while

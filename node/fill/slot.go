@@ -85,6 +85,9 @@ func (f *Filler) note(p *Progress, n int) {
 	f.meter.add(work{bytes: float64(n)})
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if n > 0 && p.Copied == 0 { // the attempt has got further than the last one
+		f.track(p).Done()
+	}
 	p.Blobs++
 	if n > 0 {
 		p.Copied++

@@ -28,6 +28,7 @@ var checks = []check{
 	{"repairs", okRepairs, findRepairs},
 	{"debts", okDebts, findDebts},
 	{"deletes", okDeletes, findDeletes},
+	{"work", okWork, findStuckWork},
 	{"clocks", okClocks, findClocks},
 	{"group-time", okGroupTime, findGroupTime},
 	{"boot-id", okBootID, findBootID},

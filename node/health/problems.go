@@ -22,7 +22,7 @@ var (
 	groupEffects = []string{"group-reduced", "no-quorum", "no-root-quorum", "root-silent", "no-leader", "debts-unknown"}
 	dataEffects  = []string{
 		"redundancy-reduced", "data-unreadable", "data-unwritable", "debts",
-		"journal-degraded", "journal-unowned", "journal-unavailable", "journals-unknown",
+		"journal-degraded", "journal-unowned", "journal-unavailable", "journals-unknown", "work-stuck",
 	}
 )
 

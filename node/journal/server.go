@@ -34,6 +34,9 @@ const (
 
 // Server has the holders of a node.
 type Server struct {
+	// Retries learns of maintenance that fails. It may be set before the first Add.
+	Retries store.Retries
+
 	log      *slog.Logger
 	suspects *suspects
 
@@ -99,7 +102,7 @@ func (s *Server) Add(d *disk.Disk) error {
 	s.members = append(s.members, &member{h, d, func() { cancel(); <-stopped }})
 	s.done.Go(func() {
 		defer close(stopped)
-		s.maintain(ctx, h)
+		s.maintain(ctx, h, d)
 	})
 	return nil
 }
@@ -119,9 +122,13 @@ func (s *Server) Remove(d *disk.Disk) error {
 	return m.Abandon()
 }
 
-func (s *Server) maintain(ctx context.Context, h *holder.Holder) {
+func (s *Server) maintain(ctx context.Context, h *holder.Holder, d *disk.Disk) {
+	tasks := retry.TrackEach(s.Retries, "journal-maintenance")
+	defer tasks.Done()
 	for range retry.Ticks(ctx, maintainEvery) {
-		if err := h.Maintain(ctx); err != nil && ctx.Err() == nil {
+		err := h.Maintain(ctx)
+		tasks.Note(map[string]error{fmt.Sprint("disk ", d.Identity().Disk): err}) // a new disk gets its number later
+		if err != nil && ctx.Err() == nil {
 			s.log.Warn("journal maintenance", "err", err)
 		}
 	}

@@ -38,3 +38,24 @@ func (s failover) AddWorker(job store.JobSpec, w store.Worker) (remove func()) {
 func (s failover) ListJobs(ctx context.Context) (store.JobList, error) {
 	return on(ctx, s.cell, true, func(ctx context.Context, st store.Relay) (store.JobList, error) { return st.ListJobs(ctx) })
 }
+
+// Retries implements [store.Jobs].
+func (s failover) Retries() store.Retries { return s }
+
+// Failed tells a node that serves. If that node stops, the next one counts anew.
+func (s failover) Failed(w store.Work, since time.Time, err error) {
+	r := s.cell.serving()
+	if r != nil {
+		r.node.Retries().Failed(w, since, err)
+	}
+}
+
+// Clear tells all nodes, since any of them may have heard of a failure.
+func (s failover) Clear(w store.Work) {
+	for _, m := range s.cell.members {
+		r := m.run.Load()
+		if r != nil {
+			r.node.Retries().Clear(w)
+		}
+	}
+}

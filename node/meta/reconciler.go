@@ -2,6 +2,7 @@ package meta
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"sync"
 	"time"
@@ -31,9 +32,11 @@ type RangeReconciler struct {
 	server    *Server
 	client    *Client
 	log       *slog.Logger
+	retries   store.Retries
 	killpoint killpoint.Hook
 
 	busy     sync.Map // the tasks that run
+	failed   sync.Map // the tasks that may have a failure on record
 	running  sync.WaitGroup
 	warnings rate.Sometimes
 }
@@ -45,8 +48,8 @@ type task struct {
 }
 
 // NewRangeReconciler returns the reconciler of a node. hook is nil but in tests.
-func NewRangeReconciler(s *Server, c *Client, hook killpoint.Hook) *RangeReconciler {
-	return &RangeReconciler{server: s, client: c, log: s.log, killpoint: hook, warnings: rate.Sometimes{First: 10, Interval: 10 * time.Second}}
+func NewRangeReconciler(s *Server, c *Client, retries store.Retries, hook killpoint.Hook) *RangeReconciler {
+	return &RangeReconciler{server: s, client: c, log: s.log, retries: retries, killpoint: hook, warnings: rate.Sometimes{First: 10, Interval: 10 * time.Second}}
 }
 
 // Run works until ctx ends.
@@ -62,10 +65,15 @@ func (s *RangeReconciler) Run(ctx context.Context) {
 		if len(s.server.view.Reshaped()) == 0 {
 			wait = deletedLook
 		}
+		working := map[uint32]bool{}
 		for _, g := range s.server.led() {
 			if s.look(ctx, g, all) {
 				wait = 10 * minLook
+				working[uint32(g.ID())] = true
 			}
+		}
+		if all {
+			s.forgetFailures(working)
 		}
 		if retry.Sleep(ctx, minLook) == nil {
 			_ = retry.SleepOrWake(ctx, wait, changed) // the loop sees the context
@@ -125,11 +133,36 @@ func (s *RangeReconciler) start(ctx context.Context, t task, run func() error) {
 	}
 	s.running.Go(func() {
 		defer s.busy.Delete(t)
-		if err := run(); err != nil && ctx.Err() == nil && store.ReasonOf(err) != root.ReasonChanged {
+		err := run()
+		if err == nil {
+			s.track(t).Done()
+		}
+		if err != nil && ctx.Err() == nil && store.ReasonOf(err) != root.ReasonChanged {
+			s.track(t).Note(err)
+			s.failed.Store(t, true)
 			s.warnings.Do(func() { s.log.Warn("a change of ranges failed", "group", t.group, "move", t.moves, "err", err) })
 			_ = retry.Sleep(ctx, maxLook/4) // the node may be stopping
 		}
 	})
+}
+
+func (s *RangeReconciler) track(t task) retry.Task {
+	kind := "range-change"
+	if t.moves {
+		kind = "range-move"
+	}
+	return retry.Track(s.retries, kind, fmt.Sprint("group meta ", t.group))
+}
+
+// forgetFailures withdraws the failures of the groups that have no work here any more.
+func (s *RangeReconciler) forgetFailures(working map[uint32]bool) {
+	for key := range s.failed.Range {
+		t := key.(task)
+		if !working[t.group] {
+			s.failed.Delete(t)
+			s.track(t).Done()
+		}
+	}
 }
 
 // led returns the replicas that lead.

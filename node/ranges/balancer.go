@@ -27,6 +27,7 @@ type Balancer struct {
 	NodesPerGroup int           // 0: it adds no groups
 	Leads         func() bool   // whether this node leads the root group
 	Logger        *slog.Logger
+	Retries       store.Retries // may be nil
 
 	resting map[uint32]int // surveys left, by group
 }
@@ -34,11 +35,16 @@ type Balancer struct {
 // Run works until ctx ends.
 func (b *Balancer) Run(ctx context.Context) {
 	b.resting = map[uint32]int{}
+	task := retry.Track(b.Retries, "range-balancing", "")
+	defer task.Done()
 	for retry.Sleep(ctx, b.Window/meta.Intervals) == nil {
 		if view := b.Root.View(); !b.Leads() || !view.Cluster().Formed {
+			task.Done()
 			continue
 		}
-		if err := b.step(ctx); err != nil && ctx.Err() == nil {
+		err := b.step(ctx)
+		task.Note(err)
+		if err != nil && ctx.Err() == nil {
 			b.Logger.Warn("metadata could not be balanced", "err", err)
 		}
 	}

@@ -53,13 +53,13 @@ type Planner struct {
 
 // StartPlanner starts the planner of a root replica. downOut is normally
 // [DownOut]. oneZone, if not empty, is where a cluster that forms keeps the one-zone class.
-func StartPlanner(c *Client, s *Server, downOut time.Duration, oneZone string, journals JournalCheck, log *slog.Logger) *Planner {
+func StartPlanner(c *Client, s *Server, downOut time.Duration, oneZone string, journals JournalCheck, log *slog.Logger, retries store.Retries) *Planner {
 	ctx, cancel := context.WithCancel(context.Background())
 	p := &Planner{client: c, server: s, fabric: c.fabric, log: log, downOut: downOut, oneZone: oneZone, cancel: cancel, lostSince: map[placement.DiskID]time.Time{}}
 	p.silentSince = map[uint32]time.Time{}
 	p.life = ctx
 	p.journals.check = journals
-	p.done.Go(func() { p.run(ctx) })
+	p.done.Go(func() { p.run(ctx, retry.Track(retries, "placement", "")) })
 	return p
 }
 
@@ -69,7 +69,8 @@ func (p *Planner) Close() {
 	p.done.Wait()
 }
 
-func (p *Planner) run(ctx context.Context) {
+func (p *Planner) run(ctx context.Context, task retry.Task) {
+	defer task.Done()
 	for ctx.Err() == nil {
 		next := planInterval
 		if !p.client.view.Cluster().Formed {
@@ -81,9 +82,12 @@ func (p *Planner) run(ctx context.Context) {
 			clear(p.silentSince)
 			p.outliers = outliers{}
 			clear(p.intakes)
+			task.Done()
 			continue
 		}
-		if err := p.step(ctx); err != nil && ctx.Err() == nil {
+		err := p.step(ctx)
+		task.Note(err)
+		if err != nil && ctx.Err() == nil {
 			p.log.Warn("planner", "err", err)
 		}
 	}

@@ -60,10 +60,14 @@ func newJournalScrub(cfg Config, disk placement.DiskID) *journalScrub {
 
 func (j *journalScrub) run(ctx context.Context) {
 	next := time.Now().Add(min(firstJournalPass, j.cfg.Interval))
+	task := j.cfg.track("journal-scrub", j.disk)
+	defer task.Done()
 	for wait := time.Until(next); retry.SleepOrWake(ctx, wait, j.wake) == nil; {
 		if j.begin(!time.Now().Before(next)) {
 			next = time.Now().Add(j.cfg.Interval)
-			if j.pass(ctx) != nil {
+			err := j.pass(ctx)
+			task.Note(err)
+			if err != nil {
 				next = time.Now().Add(retryAfter)
 			}
 		}

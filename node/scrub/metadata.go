@@ -2,6 +2,7 @@ package scrub
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/retry"
@@ -44,17 +45,21 @@ func newMetadataScrub(cfg Config) *metadataScrub {
 }
 
 func (m *metadataScrub) run(ctx context.Context) {
+	comparisons := retry.TrackEach(m.cfg.Retries, "replica-comparison")
+	defer comparisons.Done()
 	for {
+		results := map[string]error{}
 		wait := min(idlePoll, m.cfg.Interval)
 		for _, g := range m.cfg.Groups() {
 			if g.IsLeader() && m.due(g) {
-				m.compare(ctx, g)
+				results[fmt.Sprint("Raft group ", g.ID())] = m.compare(ctx, g)
 			}
 			_ = g.ForwardRequest(ctx) // it is repeated until the request is met
 			if st := g.ScrubStats(); st.Wanted != 0 && st.WantedFor < idlePoll {
 				wait = min(wait, requestPoll)
 			}
 		}
+		comparisons.Note(results)
 		if retry.SleepOrWake(ctx, wait, m.cfg.Host.ComparisonRequests()) != nil {
 			return
 		}
@@ -76,7 +81,7 @@ func (m *metadataScrub) due(g *raftgroup.Group) bool {
 	return !st.Last.Clean() && age >= max(m.retries[g.ID()].delay, retryAfter) && g.AllAnswer()
 }
 
-func (m *metadataScrub) compare(ctx context.Context, g *raftgroup.Group) {
+func (m *metadataScrub) compare(ctx context.Context, g *raftgroup.Group) error {
 	c, err := g.Compare(ctx)
 	switch {
 	case err != nil:
@@ -96,6 +101,7 @@ func (m *metadataScrub) compare(ctx context.Context, g *raftgroup.Group) {
 			m.cfg.Logger.Error("damage found", "group", g.ID(), "replica", r.Node, "index", c.Index, "why", r.Why)
 		}
 	}
+	return err
 }
 
 // MetadataReports describes the comparisons and repairs of a node's replicas.

@@ -28,6 +28,7 @@ type reader struct {
 	interval time.Duration
 	mend     func()
 	wake     alarm
+	task     retry.Task
 
 	found uint32 // the disk's findings when mend was last called; owned by run
 
@@ -42,8 +43,10 @@ func newReader(d scrubbed, interval time.Duration, mend func()) *reader {
 }
 
 func (r *reader) run(ctx context.Context) {
+	defer r.task.Done()
 	for {
 		wait, err := r.step(ctx)
+		r.task.Note(err)
 		if err != nil {
 			wait = retryAfter
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/parallel"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/blob"
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/fabric"
@@ -34,6 +35,7 @@ type Config struct {
 	Rows     *meta.Client
 	Refs     func(context.Context, meta.RefVisitor) error // scans all metadata
 	Logger   *slog.Logger
+	Retries  store.Retries // may be nil
 
 	Journals *journal.Server // of the node's disks
 	Logs     store.Journals  // of the cluster
@@ -42,6 +44,11 @@ type Config struct {
 	Host   *raftgroup.Host
 	Groups func() []*raftgroup.Group // the node's replicas
 	Clock  func() time.Time          // the one that Host has
+}
+
+// track returns the task of a loop on a disk.
+func (c Config) track(kind string, id placement.DiskID) retry.Task {
+	return retry.Track(c.Retries, kind, fmt.Sprint("disk ", id))
 }
 
 // Scrubber scrubs the disks and the metadata of a node. It owns up to four goroutines for each
@@ -88,6 +95,7 @@ func (s *Scrubber) Refresh() {
 		}
 		ctx, stop := context.WithCancel(s.life)
 		j := jobs{newReader(d, s.cfg.Interval, s.cfg.Filler.Mend), newComparer(s.cfg, id, d), newJournalScrub(s.cfg, id), stop}
+		j.reader.task = s.cfg.track("scrub", id)
 		s.disks[id] = j
 		s.done.Go(func() { j.reader.run(ctx) })
 		s.done.Go(func() { j.comparer.compareOpened(ctx) })

@@ -31,10 +31,13 @@ type looseScan struct {
 func (w *Worker) loosePass(ctx context.Context) (complete bool) {
 	view := w.cfg.Root.View()
 	topo, err := view.Topology()
+	task := retry.Track(w.cfg.Retries, "packing", "")
 	if err != nil || w.onHold() || !coded(view.Policies()) {
+		task.Note(err)
 		return err == nil
 	}
 	if !w.cfg.Blobs.CanRepack(false) {
+		task.Done()
 		return false
 	}
 	s := &w.loose
@@ -52,6 +55,7 @@ func (w *Worker) loosePass(ctx context.Context) (complete bool) {
 	if err == nil {
 		err = s.flush(ctx, minPack)
 	}
+	task.Note(err)
 	if err != nil {
 		w.cfg.Logger.Debug("packing", "err", err)
 		s.began = time.Time{}

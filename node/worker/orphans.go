@@ -25,6 +25,8 @@ const scanInterval = 24 * time.Hour
 // diskPass looks through the shards on this node's disks: for orphans where
 // this node is the first live holder, and for shards that belong elsewhere.
 func (w *Worker) diskPass(ctx context.Context) (complete bool) {
+	failed := map[string]error{}
+	defer w.passes.Note(failed)
 	if w.cfg.HoldScans != nil {
 		if err := w.cfg.HoldScans(); err != nil {
 			w.orphanScan.SetError(err)
@@ -33,6 +35,7 @@ func (w *Worker) diskPass(ctx context.Context) (complete bool) {
 	}
 	if err := w.cfg.Root.Sync(ctx); err != nil {
 		w.orphanScan.SetError(err)
+		failed[""] = err
 		return false // an old map is no ground to delete anything
 	}
 	topo, err := w.cfg.Root.View().Topology()
@@ -56,6 +59,7 @@ func (w *Worker) diskPass(ctx context.Context) (complete bool) {
 			}
 			if err != nil && ctx.Err() == nil {
 				w.cfg.Logger.Warn("disk pass", "disk", id, "pg", pg.ID, "err", err)
+				failed[fmt.Sprint("disk ", id)] = err
 				complete = false
 			}
 		}

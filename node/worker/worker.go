@@ -2,6 +2,7 @@ package worker
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"sync"
 	"time"
@@ -33,6 +34,7 @@ type Config struct {
 	Sessions *raftgroup.Sessions
 	Clock    func() time.Time
 	Logger   *slog.Logger
+	Retries  store.Retries // may be nil
 
 	Repackers map[store.Kind]store.Repacker
 
@@ -63,6 +65,7 @@ type Worker struct {
 	sweeps map[share]*sweep                // owned by diskPass
 	unread map[placement.PGID]unreferenced // the same
 	loose  looseScan
+	passes *retry.Tasks // owned by diskPass
 
 	mu    sync.Mutex
 	stats map[raftgroup.GroupID]*GroupStats
@@ -101,6 +104,7 @@ func Start(cfg Config) *Worker {
 		sweeps: map[share]*sweep{}, scans: map[placement.PGID]time.Time{},
 		retries: map[heldKey]nextTry{}, counts: map[raftgroup.GroupID]queueCount{},
 		early: map[raftgroup.GroupID]reclaiming{}, unread: map[placement.PGID]unreferenced{},
+		passes: retry.TrackEach(cfg.Retries, "garbage-collection"),
 	}
 	w.done.Go(func() { w.every(ctx, w.leaderPass) })
 	w.done.Go(func() { w.every(ctx, w.paced(w.diskPass)) })
@@ -162,14 +166,20 @@ func (w *Worker) leaderPass(ctx context.Context) {
 		}
 		wg.Go(func() {
 			s := &GroupStats{At: time.Now(), DebtsByLeft: map[int]int{}, DebtsByDisk: map[uint32]uint64{}, Jobs: w.jobsOf(g.ID())}
-			for _, pass := range []func(context.Context, *raftgroup.Group, *GroupStats) error{
-				w.payDebts, deleteQueued,
-			} {
-				if err := pass(ctx, g, s); err != nil && ctx.Err() == nil {
+			run := func(kind string, job *progress.Job, pass func(context.Context, *raftgroup.Group, *GroupStats) error) {
+				before := job.Report().Done
+				err := pass(ctx, g, s)
+				if job.Report().Done > before {
+					w.trackGroup(kind, g.ID()).Done()
+				}
+				w.trackGroup(kind, g.ID()).Note(err)
+				if err != nil && ctx.Err() == nil {
 					s.Why = err.Error()
 					w.cfg.Logger.Debug("background pass", "group", g.ID(), "err", err)
 				}
 			}
+			run(backlogWork, &s.Jobs.Debts, w.payDebts)
+			run(deletionWork, &s.Jobs.Deletes, deleteQueued)
 			w.mu.Lock()
 			w.stats[g.ID()] = s
 			w.mu.Unlock()
@@ -184,7 +194,19 @@ func (w *Worker) onHold() bool {
 	return w.cfg.Root.View().Cluster().CollectionHeld || w.cfg.HoldAll != nil && w.cfg.HoldAll()
 }
 
+// The kinds of work on a group.
+const (
+	backlogWork  = "repair-backlog"
+	deletionWork = "deletion"
+)
+
+func (w *Worker) trackGroup(kind string, id raftgroup.GroupID) retry.Task {
+	return retry.Track(w.cfg.Retries, kind, fmt.Sprint("group meta ", id))
+}
+
 func (w *Worker) forget(id raftgroup.GroupID) {
+	w.trackGroup(backlogWork, id).Done()
+	w.trackGroup(deletionWork, id).Done()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	delete(w.stats, id)

@@ -52,10 +52,17 @@ func (l *Log) deliverDue(ctx context.Context) {
 	if lost > 0 {
 		l.opts.Logger.Warn("access logs could not be written in time; see `cairn status`", "lost_lines", lost)
 	}
-	parallel.Do(delivering, due, func(b *batch) { l.deliver(ctx, b) })
+	results := map[string]error{}
+	for i, err := range parallel.Map(delivering, due, func(b *batch) error { return l.deliver(ctx, b) }) {
+		if err != nil {
+			results["bucket "+due[i].source.Name] = err
+		}
+	}
+	l.deliveries.Note(results)
 }
 
-func (l *Log) deliver(ctx context.Context, b *batch) {
+// deliver returns the error of a batch that stays due.
+func (l *Log) deliver(ctx context.Context, b *batch) error {
 	status, err := l.put(ctx, b)
 	again := err != nil && (status == 0 || status == http.StatusConflict || status >= 500)
 	switch {
@@ -72,9 +79,10 @@ func (l *Log) deliver(ctx context.Context, b *batch) {
 	defer l.mu.Unlock()
 	if again {
 		l.due = append(l.due, b)
-	} else {
-		l.held -= len(b.text)
+		return err
 	}
+	l.held -= len(b.text)
+	return nil
 }
 
 // put writes a batch as the logging service. status is 0 if there was no answer.

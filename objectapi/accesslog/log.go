@@ -10,7 +10,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/objectapi/bucket"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (
@@ -28,12 +30,14 @@ type Options struct {
 	Region    string
 	Now       func() time.Time
 	Logger    *slog.Logger
+	Retries   store.Retries          // may be nil
 	Lines     *prometheus.CounterVec // from [NewLineCounter]
 }
 
 // Log gathers lines and delivers them. Its methods may be called concurrently.
 type Log struct {
-	opts Options
+	opts       Options
+	deliveries *retry.Tasks // owned by whoever calls deliverDue
 
 	wake chan struct{}
 	stop context.CancelFunc
@@ -66,6 +70,7 @@ type batch struct {
 func Start(opts Options) *Log {
 	ctx, stop := context.WithCancel(context.Background())
 	l := &Log{opts: opts, open: map[batchID]*batch{}, wake: make(chan struct{}, 1), stop: stop, done: make(chan struct{})}
+	l.deliveries = retry.TrackEach(opts.Retries, "access-logging")
 	go l.run(ctx)
 	return l
 }

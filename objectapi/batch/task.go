@@ -46,8 +46,10 @@ func (t *turn) runTask(ctx context.Context, a action, k task) result {
 		_, err := t.client.Do(ctx, a.request(k), nil)
 		status := s3client.Status(err)
 		if !s3client.Temporary(err) || try >= tries && status != http.StatusServiceUnavailable && status != http.StatusInsufficientStorage {
+			t.retries.Done()
 			return result{k, true, err}
 		}
+		t.retries.Note(err)
 		backoff.Wait(t.wanted)
 	}
 	return result{}

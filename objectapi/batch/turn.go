@@ -7,6 +7,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/internal/s3client"
 	"github.com/cairn-storage/cairn/internal/schedule"
 	"github.com/cairn-storage/cairn/store"
@@ -17,7 +18,8 @@ type turn struct {
 	*Worker
 	creator, id string
 	token       schedule.Token
-	resumed     bool // the turn before did not end in order, and may have left results
+	retries     retry.Task // of the tasks, which are repeated while the cluster is unavailable or full
+	resumed     bool       // the turn before did not end in order, and may have left results
 
 	client s3client.Client // acts as the job's role
 	// wanted ends when the job is cancelled: no further task begins.

@@ -87,7 +87,7 @@ func (w *Worker) step(ctx context.Context, run *schedule.Run) (schedule.Next, er
 		}
 		w.top = nil // the turn may end the job
 	}
-	return schedule.Again, w.takeTurn(ctx, j, run.Token)
+	return schedule.Again, w.takeTurn(ctx, j, run)
 }
 
 // outranked reports whether the creator has a running job of higher priority. The jobs that wait
@@ -108,8 +108,9 @@ func (w *Worker) outranked(ctx context.Context, j *Job) (bool, error) {
 }
 
 // takeTurn claims a job and moves it on by one status, or by some slices.
-func (w *Worker) takeTurn(ctx context.Context, j *Job, token schedule.Token) error {
-	t := &turn{Worker: w, creator: j.Creator, id: j.ID, token: token, resumed: !j.Lease.IsZero()}
+func (w *Worker) takeTurn(ctx context.Context, j *Job, run *schedule.Run) error {
+	t := &turn{Worker: w, creator: j.Creator, id: j.ID, token: run.Token, retries: run.Track("its tasks"), resumed: !j.Lease.IsZero()}
+	defer t.retries.Done()
 	// wanted must not end before the work's context, or a slice that was cut short would be counted.
 	t.wanted, t.unwant = context.WithCancel(context.WithoutCancel(ctx))
 	defer t.unwant()

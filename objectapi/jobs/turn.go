@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/internal/schedule"
 	"github.com/cairn-storage/cairn/objectapi/machine"
 )
@@ -46,6 +47,9 @@ func (t *Turn) Nudged() <-chan struct{} { return t.run.Woken }
 
 // IsIdle is [schedule.Run.IsIdle].
 func (t *Turn) IsIdle() bool { return t.run.IsIdle() }
+
+// Track is [schedule.Run.Track].
+func (t *Turn) Track(part string) retry.Task { return t.run.Track(part) }
 
 func (t *Turn) move(ctx context.Context, m *machine.Move) error {
 	r := t.r

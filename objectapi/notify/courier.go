@@ -48,8 +48,12 @@ func (c *courier) wake() {
 
 func (c *courier) work(ctx context.Context) {
 	defer c.disconnect()
+	task := c.turn.Track("target " + c.name)
+	defer task.Done()
 	for ctx.Err() == nil {
-		switch busy, err := c.sendPage(ctx); {
+		busy, err := c.sendPage(ctx)
+		task.Note(err)
+		switch {
 		case ctx.Err() != nil:
 		case err != nil:
 			retry.Sleep(ctx, c.failed(err))

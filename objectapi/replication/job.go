@@ -5,6 +5,8 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -81,6 +83,7 @@ func (j *Job) Run(ctx context.Context, b *bucket.Bucket, t *jobs.Turn) (time.Dur
 		r.senders.Wait()
 		for _, l := range r.lanes {
 			l.way.close()
+			l.task.Done()
 		}
 	}()
 	var lastWork time.Time
@@ -165,9 +168,22 @@ func (r *run) wake() {
 // change of the bucket may have mended what was wrong.
 func (r *run) lane(id machine.Destination) *lane {
 	if r.lanes[id] == nil {
-		r.lanes[id] = &lane{run: r, id: id, laneState: r.state.Lanes[id], keys: map[string]keyState{}, backoff: retry.Exponential(minBackoff, maxBackoff)}
+		r.lanes[id] = &lane{
+			run: r, id: id, laneState: r.state.Lanes[id], keys: map[string]keyState{},
+			backoff: retry.Exponential(minBackoff, maxBackoff), task: r.Track(r.describe(id)),
+		}
 	}
 	return r.lanes[id]
+}
+
+// describe names a destination in the status by its place in the configuration, because the reader
+// may be denied the name of its bucket.
+func (r *run) describe(id machine.Destination) string {
+	i := slices.IndexFunc(r.config.Destinations(), func(arn string) bool { return idOf(arn) == id })
+	if i < 0 {
+		return "a former destination"
+	}
+	return fmt.Sprint("destination ", i+1)
 }
 
 // publish shows the lag, and saves the state if it has changed.

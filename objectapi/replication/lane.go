@@ -32,7 +32,8 @@ type lane struct {
 	sweep *machine.Position
 	swept time.Time // when it began
 
-	way way
+	way  way
+	task retry.Task
 
 	mu sync.Mutex
 	laneState
@@ -110,6 +111,7 @@ func (l *lane) ended(ctx context.Context, key string, err error) {
 	defer l.mu.Unlock()
 	stale := l.keys[key] == sendingStale
 	delete(l.keys, key)
+	l.task.Note(err)
 	switch {
 	case ctx.Err() != nil:
 	case err != nil:

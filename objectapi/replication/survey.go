@@ -84,6 +84,7 @@ func (l *lane) surveyed(lag machine.Lag) {
 	if l.Lag = lag; lag.Operations == 0 || now.Sub(l.retry) > troubleLasts {
 		l.Trouble, l.down, l.retry = "", false, time.Time{}
 		l.backoff.Reset()
+		l.task.Done()
 	}
 	if lag.Operations > 0 && l.sweep == nil && !now.Before(l.retry) && (l.workers == 0 || now.Sub(l.swept) >= time.Second) {
 		l.sweep, l.swept, l.Resume, l.failures = &machine.Position{Key: l.Resume}, now, nil, 0

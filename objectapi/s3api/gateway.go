@@ -129,7 +129,9 @@ func New(cfg Config) (*Gateway, error) {
 		stop:           stop,
 	}
 	g.quotas = quota.New((&usage.Accounts{Buckets: buckets, Objects: g.objects}).Counted)
-	g.accessLog = accesslog.Start(accesslog.Options{Transport: g.Transport, Region: cfg.Region, Now: cfg.Now, Logger: cfg.Logger, Lines: observer.logLines})
+	g.accessLog = accesslog.Start(accesslog.Options{
+		Transport: g.Transport, Region: cfg.Region, Now: cfg.Now, Logger: cfg.Logger, Retries: cfg.Store.Retries(), Lines: observer.logLines,
+	})
 	g.jobs = jobs.Start(jobs.Config{Jobs: cfg.Store, Buckets: g.buckets, Rows: g.objects, Now: cfg.Now, Logger: cfg.Logger})
 	g.startEvents(&cfg)
 	g.startInventories()

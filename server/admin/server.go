@@ -29,6 +29,7 @@ import (
 	"github.com/cairn-storage/cairn/objectapi/sse"
 	"github.com/cairn-storage/cairn/objectapi/targets"
 	"github.com/cairn-storage/cairn/server/inspect"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // Cell is what dev mode can do to its nodes; package local implements it.
@@ -66,6 +67,7 @@ type Config struct {
 	RootKeys   []rootkey.Key // the configured ones, without the derived key
 	Gatherer   prometheus.Gatherer
 	Logger     *slog.Logger
+	Retries    store.Retries // may be nil
 	Inspector  *inspect.Inspector
 	Console    Console // may be nil
 }
@@ -108,7 +110,7 @@ func Start(cfg Config) (*Server, error) {
 	s := &Server{
 		cfg: cfg, listener: l, served: make(chan error, 1),
 		auth:      newAuthenticator(&cfg, token, cfg.Cell != nil && isLoopback(l.Addr())),
-		tokenKeys: startTokenKeys(name, token, cfg.IAM, cfg.Logger),
+		tokenKeys: startTokenKeys(name, token, cfg.IAM, cfg.Retries),
 	}
 	if err := s.Rebuild(Services{}); err != nil {
 		s.tokenKeys.close()

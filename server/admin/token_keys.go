@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
-	"log/slog"
 	"strings"
 	"sync"
 	"time"
@@ -48,7 +47,7 @@ func tokenOwner(dir string) (string, error) {
 }
 
 // startTokenKeys removes the keys of former tokens in the background, which needs a quorum. Close the result.
-func startTokenKeys(nodeName, token string, users *iam.Service, log *slog.Logger) *tokenKeys {
+func startTokenKeys(nodeName, token string, users *iam.Service, retries store.Retries) *tokenKeys {
 	sum := sha256.Sum256([]byte(token))
 	ctx, stop := context.WithCancel(context.Background())
 	k := &tokenKeys{prefix: iamapi.TokenKeyPrefix + "_" + nodeName + "_", token: hex.EncodeToString(sum[:]), users: users, stop: stop}
@@ -56,14 +55,14 @@ func startTokenKeys(nodeName, token string, users *iam.Service, log *slog.Logger
 		return k
 	}
 	k.revoking.Go(func() {
-		for attempt := 1; ; attempt++ {
+		task := retry.Track(retries, "admin-token-revocation", "")
+		defer task.Done()
+		for {
 			err := k.revokeFormer(ctx)
 			if err == nil || ctx.Err() != nil {
 				return
 			}
-			if attempt%30 == 0 { // the first ones fail whenever a node starts before its quorum
-				log.Warn("cannot revoke the NBD certificates of former admin tokens yet; retrying", "err", err)
-			}
+			task.Note(err)
 			retry.Sleep(ctx, 2*time.Second)
 		}
 	})

@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"log/slog"
 	"testing"
 	"time"
 
@@ -17,7 +16,7 @@ func TestANewTokenRevokesTheCertificatesOfTheFormer(t *testing.T) {
 	require.NoError(t, users.EnsureRoot(t.Context(), "first", "its secret"))
 	// issue starts a node with a token, and returns what a certificate has.
 	issue := func(node, token string) iam.Reference {
-		k := startTokenKeys(node, token, users, slog.New(slog.DiscardHandler))
+		k := startTokenKeys(node, token, users, nil)
 		defer k.close()
 		k.revoking.Wait()
 		who, err := k.subject(t.Context())

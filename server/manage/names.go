@@ -164,6 +164,8 @@ var (
 	volumeIDs = regexp.MustCompile(`\bvol-[0-9a-f]{17}\b`)
 	// quoted matches a string of JSON, and a key or a path in a message.
 	quoted = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
+	// lastErrors matches the error of stuck work, which may name any resource.
+	lastErrors = regexp.MustCompile(`(has made no progress[^:]*): ` + quoted.String())
 	// mentions match how messages name a resource: those about damaged data, and lists.
 	mentions = []*regexp.Regexp{
 		regexp.MustCompile(`(?m)(^|: |\bof |\bin )(bucket|filesystem) ([\w.-]*[\w-])()`),
@@ -192,6 +194,9 @@ func (n *Names) Report(c *caller.Caller, report any) any {
 				}
 				return m[1] + m[2] + " (hidden)" + m[4]
 			})
+		}
+		if lastErrors.MatchString(edited) && ReadsEveryName(c) != nil {
+			edited = lastErrors.ReplaceAllString(edited, "$1")
 		}
 		if edited == message {
 			return literal

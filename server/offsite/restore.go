@@ -74,8 +74,11 @@ func (r Restore) persist(ctx context.Context, order *restore.Order) error {
 		return err
 	}
 	pause := retry.Exponential(time.Second, time.Minute)
+	task := retry.Track(r.Node.Retries(), "offsite-restore", "")
+	defer task.Done()
 	for {
 		err := r.load(ctx, order, meter, damage.add)
+		task.Note(err)
 		if err == nil {
 			break
 		}

@@ -27,6 +27,7 @@ type Config struct {
 	IAM      *iam.Service
 	Region   string
 	Logger   *slog.Logger
+	Retries  store.Retries // may be nil
 }
 
 // Migrate returns when nothing is left to migrate, or when ctx ends. It repeats what fails, as without
@@ -51,6 +52,7 @@ func Migrate(ctx context.Context, cfg Config) {
 // settle migrates a filesystem's policy, and reports whether another attempt would change nothing.
 func (cfg *Config) settle(ctx context.Context, f *catalog.Filesystem) bool {
 	err := cfg.migratePolicy(ctx, f)
+	task := retry.Track(cfg.Retries, "policy-migration", "filesystem "+f.Name)
 	switch {
 	case err == nil:
 		cfg.Logger.Info("migrated a legacy filesystem policy", "filesystem", f.Name)
@@ -60,8 +62,10 @@ func (cfg *Config) settle(ctx context.Context, f *catalog.Filesystem) bool {
 			"next", "replace the policy with `aws efs put-file-system-policy`")
 	default:
 		cfg.Logger.Warn("a filesystem admits no mount until its legacy policy is migrated", "filesystem", f.Name, "err", err)
+		task.Note(err)
 		return false
 	}
+	task.Done()
 	return true
 }
 

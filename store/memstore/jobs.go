@@ -31,6 +31,9 @@ func (s *Store) ListJobs(ctx context.Context) (store.JobList, error) {
 	return s.names.workers.List(), ctx.Err()
 }
 
+// Retries implements [store.Jobs].
+func (s *Store) Retries() store.Retries { return s.Tracker }
+
 func (r *registry) eachLocked(kind store.NameKind, visit func(store.Name)) {
 	for _, n := range r.byKind[kind] {
 		visit(n)

@@ -16,6 +16,9 @@ import (
 
 // Store implements [store.Store]. Its methods are safe for concurrent use.
 type Store struct {
+	// Tracker learns of work that fails. It may be set before the store is used.
+	Tracker store.Retries
+
 	machines map[store.Kind]store.Machine
 	now      atomic.Pointer[func() time.Time]
 	seq      atomic.Uint64 // numbers the commands, as (client, seq) does in the engine

@@ -83,6 +83,7 @@ func open(cfg Config) (s *Service, err error) {
 	}
 	s = &Service{cfg: cfg, table: table.Open(cfg.Store, tableName), trails: trail.NewRegistry(cfg.Store), stop: func() {}}
 	s.writer = history.NewWriter(s.table, cfg.Logger)
+	s.writer.Retries = cfg.Store.Retries()
 	s.metrics = newMetrics(s.writer)
 	s.gate, err = access.New(access.Config{Service: Name, IAM: cfg.IAM, Region: cfg.Region, Logger: cfg.Requests, Registerer: cfg.Registerer})
 	if err == nil && cfg.Registerer != nil {

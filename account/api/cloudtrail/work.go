@@ -21,6 +21,8 @@ const (
 
 // refresh keeps the copy of the trails fresh, until ctx ends.
 func (s *Service) refresh(ctx context.Context) {
+	task := retry.Track(s.cfg.Store.Retries(), "audit-configuration", "")
+	defer task.Done()
 	failing := false
 	for retry.Sleep(ctx, time.Second) == nil {
 		round, cancel := context.WithTimeout(ctx, startTime)
@@ -30,6 +32,7 @@ func (s *Service) refresh(ctx context.Context) {
 			s.warn(ctx, "cannot read the trails; auditing continues with the cached configuration", err)
 		}
 		failing = err != nil
+		task.Note(err)
 	}
 }
 

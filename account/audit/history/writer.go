@@ -8,6 +8,7 @@ import (
 
 	"github.com/cairn-storage/cairn/account/table"
 	"github.com/cairn-storage/cairn/internal/retry"
+	"github.com/cairn-storage/cairn/store"
 )
 
 const (
@@ -26,6 +27,9 @@ const (
 // Writer writes rows in batches. Its methods may be called concurrently. It has a goroutine
 // for each account that has rows waiting, and none when it is idle.
 type Writer struct {
+	// Retries learns of writes that fail. It may be set before the first Add.
+	Retries store.Retries
+
 	table   *table.Table
 	log     *slog.Logger
 	life    context.Context
@@ -167,6 +171,8 @@ func (w *Writer) run(account string, q *queue) {
 
 // write tries until it succeeds or the writer is closed.
 func (w *Writer) write(account string, b *batch) bool {
+	task := retry.Track(w.Retries, "audit-records", "account "+account)
+	defer task.Done()
 	for {
 		ctx, cancel := context.WithTimeout(w.life, writeTime)
 		err := w.table.Write(ctx, account, table.Batch{Put: b.rows})
@@ -175,6 +181,7 @@ func (w *Writer) write(account string, b *batch) bool {
 			return err == nil
 		}
 		w.setAway(err)
+		task.Note(err)
 		retry.Sleep(w.life, retryTime)
 	}
 }

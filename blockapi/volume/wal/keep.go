@@ -25,6 +25,7 @@ const (
 func (l *Log) keep() {
 	tick := time.NewTicker(vacateEvery)
 	defer tick.Stop()
+	defer l.cfg.Task.Done()
 	for {
 		select {
 		case <-l.ctx.Done():
@@ -55,6 +56,11 @@ func (l *Log) chore(ctx context.Context) error {
 		case machine.ReasonLimit: // there is room when older segments are flushed
 			l.cfg.Urge()
 		}
+	}
+	if store.Is(first, store.KindNoSpace) {
+		l.cfg.Task.Done() // writes are flushed instead, and the flusher reports its own failures
+	} else {
+		l.cfg.Task.Note(first)
 	}
 	return first
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/blockapi/machine"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/internal/xgcm"
 	"github.com/cairn-storage/cairn/store"
 )
@@ -24,6 +25,8 @@ type Config struct {
 	Urge func()
 	// Lost is told once that another owner has the volume. It must not block.
 	Lost func(error)
+	// Task learns whether segments can be registered, sealed and trimmed.
+	Task retry.Task
 }
 
 func (c *Config) log() store.Log { return store.Log{NS: c.Family, Num: uint32(c.Branch)} }

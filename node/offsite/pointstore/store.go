@@ -139,5 +139,8 @@ func (s *Store) loadPage(ctx context.Context, page *pb.OffsitePage) ([]archive.R
 // AddWorker implements [store.Jobs]. A point assigns no work.
 func (*Store) AddWorker(store.JobSpec, store.Worker) (remove func()) { return func() {} }
 
+// Retries implements [store.Jobs].
+func (*Store) Retries() store.Retries { return nil }
+
 // ListJobs implements [store.Jobs].
 func (*Store) ListJobs(context.Context) (store.JobList, error) { return store.JobList{}, nil }
