@@ -179,6 +179,15 @@ type Disk struct {
 	Shards    uint64     `json:"shards"`
 	BadShards uint64     `json:"bad_shards"`
 	Journal   string     `json:"journal,omitempty"` // ok, full or missing; empty if unknown
+
+	Device string `json:"device,omitempty"` // the drive, such as /dev/sdb; empty if unknown
+	Serial string `json:"serial,omitempty"` // its serial number; empty if unknown
+	// Fill is the share of Bytes that is not free, from 0 to 1; nil if unknown.
+	Fill *float64 `json:"fill,omitempty"`
+	// Latency is how long a recent write of one block took, with its sync; 0 if unknown.
+	Latency Seconds `json:"latency_s,omitempty"`
+	// Released is set if the node has closed the disk, so that it can be unmounted.
+	Released bool `json:"released,omitempty"`
 }
 
 // DataHealth describes the failures that stored data can still survive.

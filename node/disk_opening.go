@@ -96,7 +96,7 @@ func (s *diskSet) dropOpening(p *diskPath) {
 	go func() {
 		<-o.done
 		if o.err == nil {
-			_ = errors.Join(s.holders.Remove(o.disk), o.disk.Abandon()) // its next opening recovers
+			_ = errors.Join(s.holders.Withdraw(o.disk)(), o.disk.Abandon()) // its next opening recovers
 		}
 	}()
 }

@@ -45,6 +45,7 @@ type diskPaths struct {
 	end  context.CancelFunc
 
 	blocked atomic.Pointer[[]uint32] // disks that the host keeps closed, for heartbeats
+	devices atomic.Pointer[[]*pb.DeviceReport]
 
 	tables *pebble.FileCache // shared by the disks' indexes
 }
@@ -66,6 +67,8 @@ type diskPath struct {
 	retryAt time.Time
 	touched <-chan struct{} // of a write that was given up; see checkResponds
 	opening *opening        // that was not waited for
+
+	device *pb.DeviceReport // of the last disk that was found; it is replaced, never changed
 
 	journalWaits bool // the open disk got errHistoryUnknown
 }
@@ -140,6 +143,7 @@ func (ps *diskPaths) remember() {
 			p.uuid = nil
 		}
 	}
+	ps.publishDevices()
 }
 
 var errEmpty = errors.New("the directory is empty or does not exist")
@@ -154,6 +158,7 @@ func (s *diskSet) identify(p *diskPath) error {
 	}
 	if id != p.found {
 		p.openErr = nil
+		p.touched = nil // a write that hangs is one to the disk that was here
 		s.dropOpening(p)
 	}
 	p.found, p.empty = id, store.Is(err, store.KindNotFound)
@@ -162,6 +167,8 @@ func (s *diskSet) identify(p *diskPath) error {
 		return errEmpty
 	case err == nil && id.Cluster != [16]byte{} && !bytes.Equal(id.Cluster[:], s.id.Cluster):
 		return fmt.Errorf("it holds a disk of another cluster, %x", id.Cluster)
+	case err == nil && !bytes.Equal(p.device.GetUuid(), id.UUID[:]):
+		p.noteDevice()
 	}
 	return err
 }
@@ -280,6 +287,7 @@ func (s *diskSet) attachFound(ctx context.Context) {
 		case p.empty && !p.expected && p.problem == "": // left to formatNew
 		case err != nil:
 			s.leaveOut(p, err)
+		case s.staysReleased(p):
 		case bytes.Equal(p.uuid, p.found.UUID[:]):
 			found = slices.Insert(found, 0, p) // before a copy of it
 		default:

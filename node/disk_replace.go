@@ -89,6 +89,7 @@ func (s *diskSet) checkEmpty(op string, p *diskPath) error {
 	}
 	if p.open != nil {
 		e.Err = fmt.Errorf("it holds disk %d, which is in use", p.open.Identity().Disk)
+		e.Hint = "a disk is released once it is drained, or has failed and is marked out; then unmount it and mount the new one; `cairn status` says what it waits for"
 		return e
 	}
 	names, err := s.opts.Volume(p.Path).Contents()

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -67,8 +68,33 @@ func isClosed(c <-chan struct{}) bool {
 // readTimeout is how long a read of a disk that is not open may take.
 const readTimeout = 15 * time.Second
 
-// overdueReads has, by path, the channel that is closed when a read that was given up returns.
+// overdueReads has, by path, the [overdueRead] that was given up last and has not returned.
 var overdueReads sync.Map
+
+type overdueRead struct {
+	done       chan struct{}
+	filesystem uint64 // that was mounted at the path
+}
+
+// filesystemAt returns the device number of the filesystem at a path, or 0. It does not ask a server.
+func filesystemAt(path string) uint64 {
+	var st unix.Statx_t
+	if unix.Statx(unix.AT_FDCWD, path, unix.AT_STATX_DONT_SYNC, 0, &st) != nil {
+		return 0
+	}
+	return unix.Mkdev(st.Dev_major, st.Dev_minor)
+}
+
+// readHangs reports whether a read of the filesystem at a path is overdue. One of a disk that was
+// unmounted lazily says nothing about its replacement.
+func readHangs(path string) bool {
+	read, overdue := overdueReads.Load(path)
+	if !overdue {
+		return false
+	}
+	filesystem := read.(overdueRead).filesystem
+	return filesystem == 0 || filesystem == filesystemAt(path) // without a number, the path itself may hang
+}
 
 // readDisk runs a read of the disk at a path, and gives up if it hangs. Until that read returns,
 // others fail at once: a disk delays the start once, and holds one thread.
@@ -79,13 +105,15 @@ func readDisk[T any](path string, read func() (T, error)) (T, error) {
 // readDiskOrUndo is readDisk, and passes a result that comes too late to undo.
 func readDiskOrUndo[T any](path string, read func() (T, error), undo func(T)) (T, error) {
 	var result, none T
-	if _, hangs := overdueReads.Load(path); hangs {
+	if readHangs(path) {
 		return none, errNoResponse
 	}
 	var err error
+	var filesystem atomic.Uint64
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
+		filesystem.Store(filesystemAt(path))
 		result, err = read()
 	}()
 	select {
@@ -93,11 +121,12 @@ func readDiskOrUndo[T any](path string, read func() (T, error), undo func(T)) (T
 		return result, err
 	case <-time.After(readTimeout):
 	}
-	overdueReads.Store(path, done)
+	overdue := overdueRead{done, filesystem.Load()}
+	overdueReads.Store(path, overdue)
 	go func() {
 		<-done
 		undo(result)
-		overdueReads.CompareAndDelete(path, done)
+		overdueReads.CompareAndDelete(path, overdue)
 	}()
 	return none, errNoResponse
 }

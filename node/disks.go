@@ -34,6 +34,7 @@ type diskSet struct {
 	data    *data.Server
 	holders *journal.Server
 
+	journalsOn  atomic.Pointer[JournalFinder] // nil until the volumes have started
 	withAdded   atomic.Pointer[[]config.Disk] // see configured
 	writeProbes atomic.Pointer[writeProbes]   // nil until they are started
 }
@@ -106,13 +107,14 @@ func (s *diskSet) attachWith(p *diskPath, ignoreMark bool) error {
 	d := o.disk
 	if o.marked { // the superblock has the mark now, until the disk is verified
 		if err := s.stored.forgetFailure(p.found.UUID); err != nil {
-			return p.failedToOpen(errors.Join(err, s.holders.Remove(d), d.Close()))
+			return p.failedToOpen(errors.Join(err, s.holders.Withdraw(d)(), d.Close()))
 		}
 	}
 	if st, err := d.Stats(); err == nil && st.Rebuilt {
 		s.log.Warn("a disk's index was damaged and has been rebuilt from its segments", "disk", p.Path, "shards", st.Shards)
 	}
 	p.open = d
+	p.noteDevice() // it may have been plugged in elsewhere
 	s.data.Add(d, p.Path, diskClass(p.Class))
 	if o.journalErr == nil {
 		s.markGivenUp(d.FS()) // a recovery may have run while the disk was opening
@@ -141,12 +143,24 @@ func (p *diskPath) failedToOpen(err error) error {
 	return err
 }
 
-// detach stops serving a disk, and writes nothing more to it.
+// detach stops serving a disk, and writes nothing more to it. Closing waits for the disk's running
+// calls, so one that hangs is closed when they return. Its lock keeps it from being opened until then.
 func (s *diskSet) detach(p *diskPath) {
-	if err := errors.Join(s.holders.Remove(p.open), s.data.Remove(p.open)); err != nil {
-		s.log.Warn("cannot close a disk", "disk", p.Path, "err", err)
-	}
+	hangs := s.data.Hung(p.Path)
+	closeJournal := s.holders.Withdraw(p.open)
+	closeShards := s.data.Withdraw(p.open)
 	p.open = nil
+	closed := make(chan struct{})
+	go func() {
+		defer close(closed)
+		err := errors.Join(closeJournal(), closeShards())
+		if err != nil {
+			s.log.Warn("cannot close a disk", "disk", p.Path, "err", err)
+		}
+	}()
+	if !hangs {
+		responds(closed)
+	}
 }
 
 func diskClass(s string) placement.DiskClass {

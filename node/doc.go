@@ -65,6 +65,7 @@
 // only if that node does not use it. A disk that is marked as failed is opened only by
 // [Node.ReopenDisk]; one that was short of a resource is reopened as soon as that has passed.
 // The mark is in the superblock and, because a failed device may refuse that, in the node's identity.
+// A disk that has failed or is drained is closed once nothing needs it (disk_release.go).
 //
 // A process calls [Reserve] before it changes a node's directory or disks.
 //

@@ -55,6 +55,7 @@ func (n *Node) enter(ctx context.Context) error {
 	}
 	close(n.registered)
 	n.running.Go(func() { n.disks.watchPaths(ctx) })
+	n.running.Go(func() { n.releaseDisks(ctx) })
 	n.running.Go(func() { n.guard.watchRow(ctx) })
 	return nil
 }

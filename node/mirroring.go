@@ -328,6 +328,7 @@ func (m *metaMirror) follow(w *mirrorWatch) error {
 		m.fs.Explain(errors.New(health.MirrorMovesFrom + at))
 		m.fs.End()
 	}
+	m.leaveReleased(disks)
 	at, _ = m.fs.Disk()
 	if at != "" || !changed && now.Before(w.attemptAt) {
 		return nil

@@ -26,6 +26,7 @@ func (n *Node) serveReport(ctx context.Context) {
 		Complete: func(r *pb.ReportReply) {
 			r.SplitFrom = n.fence.givenUp.splitFrom()
 			r.FewDescriptors = probes.headroom.Low()
+			r.Devices = n.disks.devices(probes)
 			r.Stuck = health.StuckWork(n.retries.Stuck())
 			r.OffsiteTarget = n.cfg.Offsite.Target
 			n.mirror.report(r)

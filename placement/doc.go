@@ -15,7 +15,7 @@
 //
 // Rows are explicit. The algorithm only proposes: [Build] makes the first rows,
 // [NewPlan] the moves after the topology changed, [Replace] the targets of lost
-// shards. The root group takes a proposal as a compare-and-swap on the row's
+// shards, [Refill] the moves to a disk that takes the place of a lost one. The root group takes a proposal as a compare-and-swap on the row's
 // generation, so two planners are harmless.
 //
 // A policy serves one [store.Class]; [Select] says which stands in for a class that has

@@ -333,7 +333,7 @@ func (x *ReportReply) GetDevices() []*DeviceReport {
 	return nil
 }
 
-// DeviceReport is the hardware of a disk that the node has open, or has had open since its start.
+// DeviceReport is the hardware of a disk that belongs at one of the node's paths.
 type DeviceReport struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Uuid          []byte                 `protobuf:"bytes,1,opt,name=uuid,proto3" json:"uuid,omitempty"`                             // of the disk
@@ -341,6 +341,8 @@ type DeviceReport struct {
 	Serial        string                 `protobuf:"bytes,3,opt,name=serial,proto3" json:"serial,omitempty"`                         // empty if the kernel does not know it
 	LatencyUs     uint64                 `protobuf:"varint,4,opt,name=latency_us,json=latencyUs,proto3" json:"latency_us,omitempty"` // of a recent write with its sync; 0: not known
 	Released      bool                   `protobuf:"varint,5,opt,name=released,proto3" json:"released,omitempty"`                    // the node has closed it so that it can be unmounted
+	Fault         string                 `protobuf:"bytes,6,opt,name=fault,proto3" json:"fault,omitempty"`                           // of a released disk; empty if it was drained
+	Hung          bool                   `protobuf:"varint,7,opt,name=hung,proto3" json:"hung,omitempty"`                            // the fault is that it completed no writes
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -406,6 +408,20 @@ func (x *DeviceReport) GetLatencyUs() uint64 {
 func (x *DeviceReport) GetReleased() bool {
 	if x != nil {
 		return x.Released
+	}
+	return false
+}
+
+func (x *DeviceReport) GetFault() string {
+	if x != nil {
+		return x.Fault
+	}
+	return ""
+}
+
+func (x *DeviceReport) GetHung() bool {
+	if x != nil {
+		return x.Hung
 	}
 	return false
 }
@@ -1862,14 +1878,16 @@ const file_health_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1aC\n" +
 	"\x15CertificateStartEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01J\x04\b\"\x10#\"\x8d\x01\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01J\x04\b\"\x10#\"\xb7\x01\n" +
 	"\fDeviceReport\x12\x12\n" +
 	"\x04uuid\x18\x01 \x01(\fR\x04uuid\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x16\n" +
 	"\x06serial\x18\x03 \x01(\tR\x06serial\x12\x1d\n" +
 	"\n" +
 	"latency_us\x18\x04 \x01(\x04R\tlatencyUs\x12\x1a\n" +
-	"\breleased\x18\x05 \x01(\bR\breleased\"|\n" +
+	"\breleased\x18\x05 \x01(\bR\breleased\x12\x14\n" +
+	"\x05fault\x18\x06 \x01(\tR\x05fault\x12\x12\n" +
+	"\x04hung\x18\a \x01(\bR\x04hung\"|\n" +
 	"\tStuckWork\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x1a\n" +
 	"\bresource\x18\x02 \x01(\tR\bresource\x12\x15\n" +

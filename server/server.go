@@ -159,6 +159,9 @@ func (s *Server) start(ctx context.Context) error {
 		}
 	}
 	s.node.AddToReport(s.report)
+	if s.volumes != nil {
+		s.node.FindJournalsWith(s.volumes.Service.JournalsOn)
+	}
 	return s.emit(Ready)
 }
 

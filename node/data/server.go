@@ -114,15 +114,18 @@ func (s *Server) Add(d *disk.Disk, path string, class placement.DiskClass) {
 	})
 }
 
-// Remove stops serving a disk and closes it without a flush: its next Open recovers.
-func (s *Server) Remove(d *disk.Disk) error {
+// Withdraw stops serving a disk. The function that it returns closes the disk without a flush, and
+// waits for its running calls. The next Open recovers.
+func (s *Server) Withdraw(d *disk.Disk) (abandon func() error) {
 	s.mu.Lock()
+	defer s.mu.Unlock()
 	i := slices.IndexFunc(s.disks, func(m *member) bool { return m.Disk == d })
 	m := s.disks[i]
 	s.disks = slices.Delete(s.disks, i, i+1)
-	s.mu.Unlock()
-	m.stop()
-	return d.Abandon()
+	return func() error {
+		m.stop()
+		return d.Abandon()
+	}
 }
 
 func (s *Server) maintain(ctx context.Context, d *disk.Disk, path string) {
@@ -174,6 +177,18 @@ func (s *Server) Adopt(d *disk.Disk, cluster [16]byte, id placement.DiskID) erro
 		}
 	}
 	return nil
+}
+
+// Path returns where an open disk is, or "".
+func (s *Server) Path(d *disk.Disk) string {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	for _, m := range s.disks {
+		if m.Disk == d {
+			return m.path
+		}
+	}
+	return ""
 }
 
 // IsNew reports whether a disk had no number when it was added, and so had never held a shard.

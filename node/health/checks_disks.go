@@ -64,6 +64,12 @@ func findDisks(v *view) (out []Condition) {
 			c.Next = "replace it when `cairn plan status` reports that it is safe to switch off"
 		case v.drained(n, d):
 			return
+		case d.Released:
+			out = slices.DeleteFunc(out, func(told Condition) bool { return slices.Equal(told.Affected, c.Affected) })
+			if d.Health == "unknown" { // its drain was canceled a moment ago
+				return
+			}
+			c = releasedFault(n, d)
 		case d.Health == data.Failed.String():
 			c.Name, c.Severity = "disk-failed", Critical
 			c.What = fmt.Sprintf("%s has failed: %s", diskName(n, d), d.Reason)
@@ -97,7 +103,7 @@ func findDisks(v *view) (out []Condition) {
 		}
 		out = append(out, c)
 	})
-	return append(out, findSharedDevices(v)...)
+	return slices.Concat(out, findUnusedDisks(v), findSharedDevices(v))
 }
 
 func okSpace(v *view) string {

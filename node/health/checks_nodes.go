@@ -21,7 +21,7 @@ func okNodes(v *view) string { return counted(len(v.Nodes), "node") + ", all up"
 
 func findNodes(v *view) (out []Condition) {
 	for _, n := range v.allNodes() {
-		if v.drainedNode(n) {
+		if v.DrainedNode(n) {
 			continue
 		}
 		c := Condition{

@@ -195,7 +195,7 @@ func (f *Facts) drained(n Node, d Disk) bool {
 	return root.Leaves(f.Plan, placement.NodeID(n.ID), id) && f.Slots(id) == 0
 }
 
-// drainedNode is the same of a whole node: that it is away is no news.
-func (f *Facts) drainedNode(n Node) bool {
+// DrainedNode is the same of a whole node: that it is away is no news.
+func (f *Facts) DrainedNode(n Node) bool {
 	return slices.Contains(f.Plan.GetNodes(), n.ID) && !slices.ContainsFunc(n.Disks, func(d Disk) bool { return !f.drained(n, d) })
 }

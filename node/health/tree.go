@@ -127,6 +127,7 @@ func (f *Facts) disk(row *pb.DiskRow) Disk {
 			d.Reason = b.Why
 		}
 		d.Journal = journalWord(b.Journal)
+		d.Fill = fillOf(row, b)
 	}
 	if s := f.stall(row.Node, row.Id); s != nil {
 		d.Health, d.Reason = hungWord, "it "+stallWords(s)
@@ -134,6 +135,7 @@ func (f *Facts) disk(row *pb.DiskRow) Disk {
 	if r := f.diskReport(row); r != nil {
 		d.Shards, d.BadShards = r.Shards, r.Bad
 	}
+	f.addDevice(&d, row)
 	return d
 }
 

@@ -107,19 +107,21 @@ func (s *Server) Add(d *disk.Disk) error {
 	return nil
 }
 
-// Remove closes the journal of a disk, if it is open, without a flush.
-func (s *Server) Remove(d *disk.Disk) error {
+// Withdraw stops serving the journal of a disk, if it is open. The function that it returns closes the
+// journal without a flush, and waits for its running calls.
+func (s *Server) Withdraw(d *disk.Disk) (abandon func() error) {
 	s.mu.Lock()
+	defer s.mu.Unlock()
 	i := slices.IndexFunc(s.members, func(m *member) bool { return m.disk == d })
 	if i < 0 {
-		s.mu.Unlock()
-		return nil
+		return func() error { return nil }
 	}
 	m := s.members[i]
 	s.members = slices.Delete(s.members, i, i+1)
-	s.mu.Unlock()
-	m.stop()
-	return m.Abandon()
+	return func() error {
+		m.stop()
+		return m.Abandon()
+	}
 }
 
 func (s *Server) maintain(ctx context.Context, h *holder.Holder, d *disk.Disk) {

@@ -57,7 +57,8 @@ func (p *Planner) drainPlan(topo *placement.Topology, disk uint32) *pb.PlanRow {
 	}
 	var used, slots int64
 	for _, d := range topo.Disks() {
-		if d.Admin == placement.DiskDraining || d.Admin == placement.DiskIn && p.noTarget(d.ID) {
+		released := slices.Contains(last.GetDisks(), uint32(d.ID)) && p.awaited(view.Disk(d.ID)) // it is marked out after down_out
+		if d.Admin == placement.DiskDraining || released || d.Admin == placement.DiskIn && p.noTarget(d.ID) {
 			return nil
 		}
 		used += int64(p.client.live.Disk(d.ID).GetUsed())

@@ -74,8 +74,8 @@ func (p *Planner) present() (now calm) {
 
 // respread moves shards that repairs had to put where the row survives less, once
 // there is a better place again: what a zone held is rebuilt in the others when it
-// stays away, and must go back when it returns. It rests until the map changes, or
-// which disks take shards.
+// stays away, and must go back when it returns. Then it refills the disks that
+// were replaced. It rests until the map changes, or which disks take shards.
 func (p *Planner) respread(ctx context.Context, topo *placement.Topology) error {
 	view, now := p.client.view, p.present()
 	if now.epoch == p.calm.epoch && slices.Equal(now.shut, p.calm.shut) {
@@ -88,6 +88,9 @@ func (p *Planner) respread(ctx context.Context, topo *placement.Topology) error 
 		}
 	}
 	plan, err := placement.Spread(topo.Avoiding(p.takesNoMove), view.Policies(), rows)
+	if err == nil && len(plan.Moves) == 0 {
+		plan.Moves, err = p.refill(topo, rows)
+	}
 	if err != nil {
 		return err
 	}

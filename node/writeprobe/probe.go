@@ -41,6 +41,9 @@ type Probe struct {
 	mu    sync.Mutex
 	since time.Time // start of the first attempt after the last success; zero if there is none
 	err   error     // of the last attempt
+
+	began time.Time     // the last attempt
+	took  time.Duration // the last one that succeeded
 }
 
 // Run probes until ctx ends. It does not return while a write hangs.
@@ -72,11 +75,26 @@ func (p *Probe) Stalled() bool {
 	return stalled > 0
 }
 
+// Latency returns how long the last write and its sync took, or how long the present one has been
+// waiting if that is longer. It is 0 before the first write, and while writes fail.
+func (p *Probe) Latency() time.Duration {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	switch {
+	case p.err != nil:
+		return 0
+	case p.since.IsZero():
+		return p.took
+	}
+	return max(p.took, time.Since(p.since))
+}
+
 func (p *Probe) begin() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.began = time.Now()
 	if p.since.IsZero() {
-		p.since = time.Now()
+		p.since = p.began
 	}
 }
 
@@ -84,6 +102,9 @@ func (p *Probe) end(err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.err = err
+	if err == nil {
+		p.took = time.Since(p.began)
+	}
 	if err == nil || shortage(err) {
 		p.since, p.err = time.Time{}, nil
 	}

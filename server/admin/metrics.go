@@ -32,6 +32,7 @@ type statusMetrics struct{ survey surveyor }
 
 var (
 	descUp        = prometheus.NewDesc("cairn_node_up", "1 while the node is up.", []string{"node", "zone"}, nil)
+	descDrained   = prometheus.NewDesc("cairn_node_drained", "1 for each node that is drained, and may be switched off.", []string{"node", "zone"}, nil)
 	descCondition = prometheus.NewDesc("cairn_condition", "Active health conditions, by name and severity.", []string{"condition", "severity"}, nil)
 	descHealthy   = prometheus.NewDesc("cairn_healthy", "1 while the cluster is healthy.", nil, nil)
 	descQuorum    = prometheus.NewDesc("cairn_group_quorum", "1 while the Raft group has a quorum.", []string{"group"}, nil)
@@ -54,7 +55,7 @@ func (m *statusMetrics) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		descUp, descCondition, descHealthy, descQuorum, descZones, descNodes, descSpace, descJournal, descSlots, descDebts, descDeletes, descUsage,
 		descScrubBytes, descScrubbed, descFindings, descBadShards, descBadJournal, descCompared, descBadReplicas, descCertificate,
-		descAllZones, descAllNodes, descOffsiteAge,
+		descAllZones, descAllNodes, descOffsiteAge, descDiskInfo, descDiskFill, descDiskLatency, descDiskCondition, descDrained,
 	} {
 		ch <- d
 	}
@@ -75,6 +76,9 @@ func (m *statusMetrics) Collect(ch chan<- prometheus.Metric) {
 	for _, z := range st.Zones {
 		for _, n := range z.Nodes {
 			gauge(descUp, one(n.State == "up"), n.Name, n.Zone)
+			if f.DrainedNode(n) {
+				gauge(descDrained, 1, n.Name, n.Zone)
+			}
 		}
 	}
 	for _, g := range st.Metadata.Groups {
@@ -82,6 +86,7 @@ func (m *statusMetrics) Collect(ch chan<- prometheus.Metric) {
 	}
 	emitConditions(st.Conditions, gauge)
 	emitData(st, gauge)
+	emitDisks(st, gauge)
 	gauge(descOffsiteAge, offsiteAge(st))
 	emitCertificates(f, gauge)
 	emitScrubs(f.Scrubs(), gauge, ch)

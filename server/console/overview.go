@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -134,12 +135,28 @@ func shardsKnown(d client.Disk) bool {
 	return d.Shards > 0 || d.Health == "healthy" || d.Health == "slow"
 }
 
+func diskDevice(d client.Disk) []any {
+	return []any{
+		cmp.Or(d.Device, "Unknown"), ui.Muted(when(d.Serial != "", "Serial "+d.Serial)), ui.Muted(when(d.Released, "Released: it can be unmounted")),
+	}
+}
+
+func diskLatency(d client.Disk) string {
+	if d.Latency == 0 {
+		return "Unknown"
+	}
+	return fmt.Sprintf("%.2f ms", 1000*d.Latency)
+}
+
 func nodeDisks(n client.Node) *ui.Table {
-	disks := ui.NewTable("The node has no disks. Add one with cairn disk add.", "Disk", "State", "Class", "Used", ">Shards", ">Damaged", "")
+	disks := ui.NewTable("The node has no disks. Add one with cairn disk add.", "Disk", "Device", "State", "Class", "Used", ">Latency", ">Shards", ">Damaged", "")
 	for _, d := range n.Disks {
 		var used, shards, damaged any = "Unknown", "Unknown", "Unknown"
 		if ui.UsageKnown(d) && n.Reachable {
 			used = []any{ui.Bytes(d.Used) + " of " + ui.Bytes(d.Bytes), ui.Meter(fmt.Sprint("Use of disk ", d.ID), float64(d.Used), float64(d.Used+d.Free))}
+		}
+		if d.Fill != nil && n.Reachable {
+			used = []any{used, ui.Muted(fmt.Sprintf("%.0f %% full", *d.Fill*100))}
 		}
 		if shardsKnown(d) && n.Reachable {
 			shards = ui.Count(d.Shards)
@@ -149,8 +166,8 @@ func nodeDisks(n client.Node) *ui.Table {
 		if state == "healthy" && !n.Reachable {
 			state = "unknown"
 		}
-		disks.Add([]any{fmt.Sprint("Disk ", d.ID), ui.Muted(d.Path)}, []any{badge(state), ui.Muted(d.Reason)}, d.Class,
-			used, shards, damaged, buttons(fmt.Sprint("disk ", d.ID),
+		disks.Add([]any{fmt.Sprint("Disk ", d.ID), ui.Muted(d.Path)}, diskDevice(d), []any{badge(state), ui.Muted(d.Reason)}, d.Class,
+			used, diskLatency(d), shards, damaged, buttons(fmt.Sprint("disk ", d.ID),
 				link("What if", href("/what-if", "without", ui.DiskName(d))), link("Drain", href("/operations", "drain", fmt.Sprint(d.ID)))))
 	}
 	return disks

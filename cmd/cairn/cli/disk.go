@@ -62,8 +62,9 @@ func newDiskReplaceCommand(g *global) *cobra.Command {
 		Use:   "replace NODE PATH",
 		Short: "Format an empty directory to replace a missing disk",
 		Long: `Format the empty directory at one of a running node's disk paths, mark out the disk
-that was there, and rebuild its shards. By default a node does not do this on its
-own, because an empty directory may be the mount point of an unmounted disk.
+that was there, and fill the new one with its share of the data. By default a node
+does not do this on its own, because an empty directory may be the mount point of
+an unmounted disk.
 
 The command exits with 5 if the directory is not empty. Unless you use --force, it
 also does so if some data is unreadable without the missing disk.
@@ -93,7 +94,7 @@ func runDiskReplace(ctx context.Context, g *global, api *cluster, req client.Rep
 	if done.Disk == 0 {
 		text = fmt.Sprintf("disk %d of %s is given up", done.Replaces, done.Node)
 	} else if done.Replaces != 0 {
-		text += fmt.Sprintf(", replacing disk %d; `cairn status` shows the rebuild", done.Replaces)
+		text += fmt.Sprintf(", replacing disk %d; it fills by itself, and `cairn status` shows the progress", done.Replaces)
 	}
 	return g.result(done, text)
 }

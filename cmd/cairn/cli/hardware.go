@@ -59,4 +59,23 @@ var diskListing = listing[nodeDisk]{
 		}
 		return fmt.Sprintf("%d\t%s\t%s\t%s\t%s\t%s\t%s\t%s", d.ID, d.Node, d.State, diskHealth(d.Disk, d.reachable), d.Class, used, size(d.Bytes), orDash(plain(d.Path)))
 	},
+	details: diskDetails,
+}
+
+func diskDetails(d *nodeDisk) [][2]string {
+	fill, latency := "?", "?"
+	if d.reachable && d.Fill != nil {
+		fill = percent(*d.Fill)
+	}
+	if d.Latency > 0 {
+		latency = fmt.Sprintf("%.3f ms", 1000*d.Latency)
+	}
+	lines := [][2]string{{"device", orDash(plain(d.Device))}, {"serial", orDash(plain(d.Serial))}, {"fill", fill}, {"latency", latency}}
+	if d.Reason != "" {
+		lines = append(lines, [2]string{"reason", plain(d.Reason)})
+	}
+	if d.Released {
+		lines = append(lines, [2]string{"released", "yes: it can be unmounted"})
+	}
+	return lines
 }

@@ -43,6 +43,8 @@ type listing[T any] struct {
 	names func(*T) []string // by which commands accept an item
 	heads string            // separated by tabs, as the result of row is
 	row   func(*T) string
+	// details returns further lines for show, each with a name and a value; it may be nil.
+	details func(*T) [][2]string
 }
 
 // listCommand returns the command that lists the items. argument is "", "NAME" or "[NAME]".
@@ -88,6 +90,12 @@ func (l listing[T]) showCommand(g *global, arguments, short, example string) *co
 				values := strings.Split(l.row(item), "\t")
 				for i, head := range strings.Split(l.heads, "\t") {
 					fmt.Fprintf(w, "%s\t%s\n", strings.ToLower(head), values[i])
+				}
+				if l.details == nil {
+					return
+				}
+				for _, line := range l.details(item) {
+					fmt.Fprintf(w, "%s\t%s\n", line[0], line[1])
 				}
 			})
 		},

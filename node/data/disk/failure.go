@@ -3,6 +3,7 @@ package disk
 import (
 	"context"
 	"errors"
+	"os"
 	"sync"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -76,6 +77,18 @@ func (d *Disk) fail(cause error) error {
 	d.super.flags |= flagFailed
 	_ = diskfs.Retry(descriptorTimeout, func() error { return writeSuperblock(d.vol.fs, &d.super.superblock) })
 	return e
+}
+
+// Dead reports whether the device fails even a read of the superblock.
+func (d *Disk) Dead() bool {
+	f, err := d.vol.fs.Open(superblockName)
+	if err != nil {
+		return ofDevice(err)
+	}
+	defer f.Close()
+	f.DropCache(0, int64(os.Getpagesize()))
+	_, err = f.ReadAt(make([]byte, superblockSize), 0)
+	return ofDevice(err)
 }
 
 // IsMarked reports whether the superblock in a directory has the mark of a failure.
