@@ -199,8 +199,46 @@ tests:
           - exp_labels: {cluster: a, condition: disk-failed, severity: warning}
             exp_annotations:
               summary: "A disk of cluster a needs attention: disk-failed."
+              description: ""
               runbook_url: https://github.com/cairn-storage/cairn/blob/main/docs/operate/alerts.md#cairndiskfault
       - {alertname: CairnDiskFault, eval_time: 15m}
+
+  - name: Alerts about a disk name it
+    interval: 1m
+    input_series:
+      - {series: 'cairn_healthy{cluster="a",instance="1"}', values: 0x19}
+      - {series: 'cairn_condition{cluster="a",instance="1",condition="disk-slow",severity="warning"}', values: 1x19}
+      - {series: 'cairn_condition{cluster="a",instance="1",condition="disk-nearly-full",severity="warning"}', values: 1x19}
+      - {series: 'cairn_disk_condition{cluster="a",instance="1",condition="disk-slow",disk="7",node="b1",path="/srv/1",device="/dev/sdb",serial="WD-1"}', values: 1x19}
+      - {series: 'cairn_disk_condition{cluster="a",instance="1",condition="disk-nearly-full",disk="7",node="b1",path="/srv/1",device="/dev/sdb",serial="WD-1"}', values: 1x19}
+      - {series: 'cairn_disk_fill_ratio{cluster="a",instance="1",disk="7",node="b1",path="/srv/1",device="/dev/sdb",serial="WD-1"}', values: 0.9x19}
+      - {series: 'cairn_disk_write_latency_seconds{cluster="a",instance="1",disk="7",node="b1",path="/srv/1",device="/dev/sdb",serial="WD-1"}', values: 0.25x19}
+    alert_rule_test:
+      - alertname: CairnDiskFault
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {cluster: a, condition: disk-slow, severity: warning, disk: "7", node: b1, path: /srv/1, device: /dev/sdb, serial: WD-1}
+            exp_annotations:
+              summary: "Disk 7 of node b1 in cluster a needs attention: disk-slow."
+              description: "Path /srv/1, device /dev/sdb, serial WD-1, 90% full, latency 250ms."
+              runbook_url: https://github.com/cairn-storage/cairn/blob/main/docs/operate/alerts.md#cairndiskfault
+      - alertname: CairnSpaceLow
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: {cluster: a, condition: disk-nearly-full, severity: warning, disk: "7", node: b1, path: /srv/1, device: /dev/sdb, serial: WD-1}
+            exp_annotations:
+              summary: "Disk 7 of node b1 in cluster a is low on space: disk-nearly-full."
+              description: "Path /srv/1, device /dev/sdb, serial WD-1, 90% full, latency 250ms."
+              runbook_url: https://github.com/cairn-storage/cairn/blob/main/docs/operate/alerts.md#cairnspacelow
+
+  - name: A drained node may be switched off
+    interval: 1m
+    input_series:
+      - {series: 'cairn_node_up{cluster="a",instance="1",node="d1",zone="d"}', values: 0x19}
+      - {series: 'cairn_node_drained{cluster="a",instance="1",node="d1",zone="d"}', values: 1x19}
+    alert_rule_test:
+      - {alertname: CairnNodeDown, eval_time: 18m}
+      - {alertname: CairnZoneDown, eval_time: 18m}
 
   - name: CairnDamageFound
     interval: 1m
@@ -253,6 +291,7 @@ tests:
           - exp_labels: {cluster: a, condition: disk-nearly-full, severity: warning}
             exp_annotations:
               summary: "A disk of cluster a is low on space: disk-nearly-full."
+              description: ""
               runbook_url: https://github.com/cairn-storage/cairn/blob/main/docs/operate/alerts.md#cairnspacelow
       - {alertname: CairnSpaceLow, eval_time: 20m}
 

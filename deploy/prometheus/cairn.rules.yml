@@ -16,6 +16,14 @@ groups:
         expr: |
           count by (cluster, condition) (group by (cluster, condition, instance) (cairn_condition{severity!="info"}))
             >= on (cluster) group_left () count by (cluster) (group by (cluster, instance) (cairn_healthy)) / 2
+      # The disks that those conditions affect.
+      - record: cluster_condition_disk:cairn_disk_condition:agreed
+        expr: |
+          group by (cluster, condition, disk, node, path, device, serial) (cairn_disk_condition)
+            and on (cluster, condition) cluster_condition:cairn_condition:agreed
+      # The first rule, without the nodes that are drained and so may be switched off.
+      - record: cluster_node_zone:cairn_node_up:needed
+        expr: cluster_node_zone:cairn_node_up:avg unless on (cluster, node) (max by (cluster, node) (cairn_node_drained) == 1)
 
   - name: cairn-availability
     rules:
@@ -49,7 +57,7 @@ groups:
           runbook_url: https://github.com/cairn-storage/cairn/blob/main/docs/operate/alerts.md#cairnscrapefailing
 
       - alert: CairnNodeDown
-        expr: cluster_node_zone:cairn_node_up:avg <= 0.5
+        expr: cluster_node_zone:cairn_node_up:needed <= 0.5
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -64,7 +72,7 @@ groups:
           runbook_url: https://github.com/cairn-storage/cairn/blob/main/docs/operate/alerts.md#cairnnoderestarting
 
       - alert: CairnZoneDown
-        expr: max by (cluster, zone) (cluster_node_zone:cairn_node_up:avg) <= 0.5
+        expr: max by (cluster, zone) (cluster_node_zone:cairn_node_up:needed) <= 0.5
         for: 15m
         labels: {severity: critical}
         annotations:
@@ -125,11 +133,17 @@ groups:
           runbook_url: https://github.com/cairn-storage/cairn/blob/main/docs/operate/alerts.md#cairnredundancyreduced
 
       - alert: CairnDiskFault
-        expr: cluster_condition:cairn_condition:agreed{condition=~"disk-failed|disk-hung|disk-missing|disk-out|disk-slow|journal-missing"}
+        expr: |
+          cluster_condition_disk:cairn_disk_condition:agreed{condition=~"disk-failed|disk-hung|disk-missing|disk-out|disk-slow|journal-missing"}
+            or on (cluster, condition) cluster_condition:cairn_condition:agreed{condition=~"disk-failed|disk-hung|disk-missing|disk-out|disk-slow|journal-missing"}
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "A disk of cluster {{ $labels.cluster }} needs attention: {{ $labels.condition }}."
+          summary: "{{ if $labels.disk }}Disk {{ $labels.disk }} of node {{ $labels.node }} in{{ else }}A disk of{{ end }} cluster {{ $labels.cluster }} needs attention: {{ $labels.condition }}."
+          description: >-
+            {{ if $labels.disk }}Path {{ or $labels.path "unknown" }}, device {{ or $labels.device "unknown" }}, serial {{ or $labels.serial "unknown" }}
+            {{- with printf "max(cairn_disk_fill_ratio{cluster=%q,disk=%q})" $labels.cluster $labels.disk | query }}, {{ . | first | value | humanizePercentage }} full{{ end }}
+            {{- with printf "max(cairn_disk_write_latency_seconds{cluster=%q,disk=%q})" $labels.cluster $labels.disk | query }}, latency {{ . | first | value | humanizeDuration }}{{ end }}.{{ end }}
           runbook_url: https://github.com/cairn-storage/cairn/blob/main/docs/operate/alerts.md#cairndiskfault
 
       - alert: CairnDamageFound
@@ -175,11 +189,17 @@ groups:
           runbook_url: https://github.com/cairn-storage/cairn/blob/main/docs/operate/alerts.md#cairnfull
 
       - alert: CairnSpaceLow
-        expr: cluster_condition:cairn_condition:agreed{condition=~"disk-nearly-full|disk-full|journal-full"}
+        expr: |
+          cluster_condition_disk:cairn_disk_condition:agreed{condition=~"disk-nearly-full|disk-full|journal-full"}
+            or on (cluster, condition) cluster_condition:cairn_condition:agreed{condition=~"disk-nearly-full|disk-full|journal-full"}
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "A disk of cluster {{ $labels.cluster }} is low on space: {{ $labels.condition }}."
+          summary: "{{ if $labels.disk }}Disk {{ $labels.disk }} of node {{ $labels.node }} in{{ else }}A disk of{{ end }} cluster {{ $labels.cluster }} is low on space: {{ $labels.condition }}."
+          description: >-
+            {{ if $labels.disk }}Path {{ or $labels.path "unknown" }}, device {{ or $labels.device "unknown" }}, serial {{ or $labels.serial "unknown" }}
+            {{- with printf "max(cairn_disk_fill_ratio{cluster=%q,disk=%q})" $labels.cluster $labels.disk | query }}, {{ . | first | value | humanizePercentage }} full{{ end }}
+            {{- with printf "max(cairn_disk_write_latency_seconds{cluster=%q,disk=%q})" $labels.cluster $labels.disk | query }}, latency {{ . | first | value | humanizeDuration }}{{ end }}.{{ end }}
           runbook_url: https://github.com/cairn-storage/cairn/blob/main/docs/operate/alerts.md#cairnspacelow
 
       - alert: CairnFillingUp

@@ -50,11 +50,14 @@ func findNodes(v *view) (out []Condition) {
 	return out
 }
 
+// needed is false for a node that is drained and not up: it was switched off, or may be.
+func (f *Facts) needed(n Node) bool { return n.State == root.Up.String() || !f.DrainedNode(n) }
+
 func okZones(v *view) string { return counted(len(v.Zones), "zone") + ", none down" }
 
 func findZones(v *view) (out []Condition) {
 	for _, z := range v.Zones {
-		if z.State != "down" || len(v.Zones) == 1 {
+		if z.State != "down" || len(v.Zones) == 1 || !slices.ContainsFunc(z.Nodes, v.needed) {
 			continue
 		}
 		c := Condition{
@@ -82,7 +85,9 @@ func okVersions(v *view) string {
 func findVersions(v *view) []Condition {
 	by := map[string][]string{}
 	for _, n := range v.allNodes() {
-		by[n.Build] = append(by[n.Build], n.Name)
+		if v.needed(n) {
+			by[n.Build] = append(by[n.Build], n.Name)
+		}
 	}
 	if len(by) < 2 {
 		return nil

@@ -27,24 +27,26 @@ func (f *Facts) zones() []Zone {
 	for i := range zones {
 		z := &zones[i]
 		slices.SortFunc(z.Nodes, func(a, b Node) int { return cmp.Compare(a.Name, b.Name) })
-		z.State = zoneState(z.Nodes)
+		z.State = f.zoneState(z.Nodes)
 	}
 	slices.SortFunc(zones, func(a, b Zone) int { return cmp.Compare(a.Name, b.Name) })
 	return zones
 }
 
-func zoneState(nodes []Node) string {
-	up := 0
+func (f *Facts) zoneState(nodes []Node) string {
+	up, missed := 0, 0
 	for _, n := range nodes {
 		if n.State == "up" {
 			up++
+		} else if f.needed(n) {
+			missed++
 		}
 	}
-	switch up {
-	case len(nodes):
-		return "up"
-	case 0:
+	switch {
+	case up == 0:
 		return "down"
+	case missed == 0:
+		return "up"
 	}
 	return "degraded"
 }

@@ -116,6 +116,7 @@ func (f *faults) wrap(s store.Store) *memstore.Faulty {
 
 func newEnv(t testing.TB, change ...func(*Config)) *env {
 	mem := memstore.New(machine.New())
+	mem.Tracker = &lastErrors{}
 	e := &env{t: t, mem: mem, metrics: prometheus.NewRegistry(), log: &lockedBuffer{}}
 	e.iam = iam.New(mem, [32]byte{7})
 	e.key = e.user("alice")

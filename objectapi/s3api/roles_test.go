@@ -48,6 +48,7 @@ func TestAStoredReplicationWaitsForItsRole(t *testing.T) {
 	require.NoError(t, err)
 
 	version := s.write("/src/k", "data")
+	work := store.Work{Kind: "bucket-replication", Resource: "bucket src, destination 1"}
 	waitsFor := func(reason string) {
 		s.until(reason, func() bool {
 			s.ahead.Add(int64(time.Second))
@@ -55,6 +56,7 @@ func TestAStoredReplicationWaitsForItsRole(t *testing.T) {
 		})
 		require.Equal(t, "PENDING", s.statusOf(version))
 		require.Empty(t, s.history("dst"))
+		require.ErrorContains(t, s.mem.Tracker.(*lastErrors).of(work), reason)
 	}
 	waitsFor("create the role")
 	create()
@@ -63,6 +65,19 @@ func TestAStoredReplicationWaitsForItsRole(t *testing.T) {
 	s.ahead.Add(int64(2 * time.Minute))
 	s.drained("src")
 	require.Equal(t, "COMPLETED", s.statusOf(version))
+	require.NoError(t, s.mem.Tracker.(*lastErrors).of(work))
+}
+
+// lastErrors is a [store.Retries] that keeps the last error of each work.
+type lastErrors struct{ sync.Map }
+
+func (l *lastErrors) Failed(w store.Work, _ time.Time, err error) { l.Store(w, err) }
+func (l *lastErrors) Clear(w store.Work)                          { l.Delete(w) }
+
+func (l *lastErrors) of(w store.Work) error {
+	last, _ := l.Load(w)
+	err, _ := last.(error)
+	return err
 }
 
 func TestAStoredBatchJobWaitsForItsRole(t *testing.T) {

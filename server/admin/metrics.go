@@ -32,7 +32,7 @@ type statusMetrics struct{ survey surveyor }
 
 var (
 	descUp        = prometheus.NewDesc("cairn_node_up", "1 while the node is up.", []string{"node", "zone"}, nil)
-	descDrained   = prometheus.NewDesc("cairn_node_drained", "1 for each node that is drained, and may be switched off.", []string{"node", "zone"}, nil)
+	descDrained   = prometheus.NewDesc("cairn_node_drained", "1 while the node is drained and holds no shards.", []string{"node", "zone"}, nil)
 	descCondition = prometheus.NewDesc("cairn_condition", "Active health conditions, by name and severity.", []string{"condition", "severity"}, nil)
 	descHealthy   = prometheus.NewDesc("cairn_healthy", "1 while the cluster is healthy.", nil, nil)
 	descQuorum    = prometheus.NewDesc("cairn_group_quorum", "1 while the Raft group has a quorum.", []string{"group"}, nil)
@@ -76,9 +76,7 @@ func (m *statusMetrics) Collect(ch chan<- prometheus.Metric) {
 	for _, z := range st.Zones {
 		for _, n := range z.Nodes {
 			gauge(descUp, one(n.State == "up"), n.Name, n.Zone)
-			if f.DrainedNode(n) {
-				gauge(descDrained, 1, n.Name, n.Zone)
-			}
+			gauge(descDrained, one(f.DrainedNode(n)), n.Name, n.Zone)
 		}
 	}
 	for _, g := range st.Metadata.Groups {

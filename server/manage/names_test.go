@@ -32,11 +32,12 @@ func TestReportsHideNamesOfUnknownOwners(t *testing.T) {
 		return c
 	}
 	for message, want := range map[string]string{
-		`blob 7 (key "hr/\"bob\".txt" of bucket acme.hr) is lost`: `blob 7 (key (hidden) of bucket (hidden)) is lost`,
-		`inode 5 in filesystem home`:                              `inode 5 in filesystem (hidden)`,
-		`bucket acme: no group has the keys from "k"`:             `bucket (hidden): no group has the keys from (hidden)`,
-		`add space on the filesystem that holds "/d"`:             `add space on the filesystem that holds "/d"`,
-		`no node serves vol-00000000000010001`:                    `no node serves vol-hidden`,
+		`blob 7 (key "hr/\"bob\".txt" of bucket acme.hr) is lost`:  `blob 7 (key (hidden) of bucket (hidden)) is lost`,
+		`inode 5 in filesystem home`:                               `inode 5 in filesystem (hidden)`,
+		`bucket acme: no group has the keys from "k"`:              `bucket (hidden): no group has the keys from (hidden)`,
+		`add space on the filesystem that holds "/d"`:              `add space on the filesystem that holds "/d"`,
+		`x on a1 has made no progress for 1m0s: "arn:aws:s3:::hr"`: `x on a1 has made no progress for 1m0s`,
+		`no node serves vol-00000000000010001`:                     `no node serves vol-hidden`,
 	} {
 		require.JSONEq(t, strconv.Quote(want), string(names.Report(signed("tenant"), message).(json.RawMessage)))
 		require.JSONEq(t, strconv.Quote(message), string(names.Report(signed(iam.RootAccount), message).(json.RawMessage)))
