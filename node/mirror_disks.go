@@ -83,6 +83,9 @@ func (m *metaMirror) markFailed(disks []mirror.Disk) error {
 func (m *metaMirror) listDisks(known []mirror.Disk) (disks []mirror.Disk, err error) {
 	for _, configured := range m.disks.configured() {
 		i := slices.IndexFunc(known, func(d mirror.Disk) bool { return d.Path == configured.Path })
+		if i >= 0 && m.isReplaced(known[i]) {
+			m.fs.Replaced(configured.Path)
+		}
 		if i >= 0 && m.fs.Hung(configured.Path) {
 			disks = append(disks, known[i])
 			continue

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"encoding/hex"
 	"slices"
 
 	"github.com/cairn-storage/cairn/node/mirror"
@@ -33,4 +34,10 @@ func (m *metaMirror) leaveReleased(disks []mirror.Disk) {
 	if slices.ContainsFunc(disks, func(d mirror.Disk) bool { return d.Path == at && m.disks.isReleased(d.UUID) }) {
 		m.fs.Detach(errReleased)
 	}
+}
+
+// isReplaced reports whether another disk is open at the path of d.
+func (m *metaMirror) isReplaced(d mirror.Disk) bool {
+	row := m.diskRowAt(d.Path)
+	return row != nil && hex.EncodeToString(row.Uuid) != d.UUID && m.disks.data.Sound(d.Path)
 }

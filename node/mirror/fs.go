@@ -36,10 +36,10 @@ type FS struct {
 	newer  func(dir string) (bool, error) // see Protect
 	made   sync.Map                       // the names of this process's generations
 
-	mu      sync.Mutex     // never held during I/O
-	overdue map[string]int // by disk path: operations that were given up and have not returned
-	open    map[*file]bool // for writing
-	problem error          // why there is no mirror
+	mu      sync.Mutex                // never held during I/O
+	overdue map[string][]<-chan error // by disk path: operations that were given up and have not returned
+	open    map[*file]bool            // for writing
+	problem error                     // why there is no mirror
 
 	drainedBefore, drainedAfter []string // see SetDrained; guarded by changes
 }
@@ -49,7 +49,7 @@ type FS struct {
 func New(dir string, log *slog.Logger, hung func(path string) bool) *FS {
 	return &FS{
 		FS: vfs.Default, dir: dir, log: log, probe: hung, stallAfter: stallAfter, hangTimeout: hangTimeout,
-		copyTimeout: copyTimeout, overdue: map[string]int{}, open: map[*file]bool{},
+		copyTimeout: copyTimeout, overdue: map[string][]<-chan error{}, open: map[*file]bool{},
 	}
 }
 

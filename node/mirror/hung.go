@@ -38,9 +38,16 @@ func (m *FS) Stall() (stalled time.Duration, path string) {
 // Hung reports whether the disk at a path completes no writes. It waits for no I/O.
 func (m *FS) Hung(path string) bool {
 	m.mu.Lock()
-	overdue := m.overdue[path]
+	overdue := len(m.overdue[path])
 	m.mu.Unlock()
 	return overdue > 0 || m.probe(path)
+}
+
+// Replaced says that a path has another disk now, which the operations that hang do not concern.
+func (m *FS) Replaced(path string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	delete(m.overdue, path)
 }
 
 // MarkHung returns the disks with [Disk.Hung] set for those on a drive that hangs.
@@ -93,15 +100,14 @@ func receive(done <-chan error, limit time.Duration) (returned bool, err error) 
 
 // hungUntil counts a disk as hung until an operation on it returns.
 func (m *FS) hungUntil(done <-chan error, path string) {
-	add := func(n int) {
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		m.overdue[path] += n
-	}
-	add(1)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.overdue[path] = append(m.overdue[path], done)
 	go func() {
 		<-done
-		add(-1)
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		m.overdue[path] = slices.DeleteFunc(m.overdue[path], func(other <-chan error) bool { return other == done })
 	}()
 }
 

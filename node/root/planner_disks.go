@@ -55,7 +55,7 @@ func (p *Planner) nextState(d *pb.DiskRow, named map[placement.DiskID]bool, out 
 	if !p.silent(id) && !p.failed(id) {
 		delete(p.lostSince, id)
 		if ours && !admin.Counted() && !p.stillReplaced(d) {
-			return before(d), backReason
+			return before(d), "it is back"
 		}
 		return admin, ""
 	}

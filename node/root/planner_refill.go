@@ -8,12 +8,6 @@ import (
 	pb "github.com/cairn-storage/cairn/proto"
 )
 
-// The reasons of a disk that is in again after it was marked out.
-const (
-	backReason     = "it is back"
-	reopenedReason = "it was reopened"
-)
-
 // Refilled returns the disks that the planner gives their share without a plan: those that have
 // returned after they were marked out, and those that have succeeded a lost disk of their node. A
 // plan that has ended since has done that already. All of it follows from the rows, so neither a
@@ -37,7 +31,8 @@ func Refilled(nodes []*pb.NodeRow, disks []*pb.DiskRow, plan *pb.PlanRow) (refil
 			awaited := slices.ContainsFunc(paths[d.Node], func(at *pb.DiskPath) bool { return bytes.Equal(at.Uuid, old.Uuid) })
 			return d.Id > old.Id && (!awaited || d.ChangedMs > old.ChangedMs)
 		}
-		if d.Reason == backReason || d.Reason == reopenedReason || slices.ContainsFunc(lost[d.Node], succeeds) {
+		returned := d.Reason != "" // only a change of its state gives a disk one
+		if returned || slices.ContainsFunc(lost[d.Node], succeeds) {
 			refilled = append(refilled, placement.DiskID(d.Id))
 		}
 	}

@@ -24,6 +24,6 @@ func (c *Client) TakeBack(ctx context.Context, id placement.DiskID) error {
 		}
 	}
 	return c.Propose(ctx, &pb.RootCommand{Cmd: &pb.RootCommand_SetDisk{
-		SetDisk: &pb.SetDisk{Disk: uint32(id), Admin: uint32(placement.DiskIn), Reason: reopenedReason},
+		SetDisk: &pb.SetDisk{Disk: uint32(id), Admin: uint32(placement.DiskIn), Reason: "it was reopened"},
 	}}, nil)
 }

@@ -130,7 +130,7 @@ func (v Volume) Format(id Identity) error {
 	if err := v.index.RemoveAll(v.indexDir); err != nil {
 		return err
 	}
-	if err := createIndex(v.index, v.indexDir); err != nil {
+	if err := createIndex(v.indexFiles(), v.indexDir); err != nil {
 		return err
 	}
 	return writeSuperblock(v.fs, &superblock{Identity: id, flags: flagClean})

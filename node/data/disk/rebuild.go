@@ -19,7 +19,7 @@ func (d *Disk) openIndex() error {
 		_ = d.index.close() // it is given up
 		d.index = nil
 	}
-	if err := errors.Join(d.vol.index.RemoveAll(d.vol.indexDir), createIndex(d.vol.index, d.vol.indexDir)); err != nil {
+	if err := errors.Join(d.vol.index.RemoveAll(d.vol.indexDir), createIndex(d.vol.indexFiles(), d.vol.indexDir)); err != nil {
 		return err
 	}
 	d.rebuilt = true
@@ -37,7 +37,7 @@ func damaged(err error) bool {
 
 // loadIndex opens the index, recovers, and reads what is kept in memory.
 func (d *Disk) loadIndex() (err error) {
-	if d.index, err = openIndexWith(d.opts.Tables, d.vol.index, d.vol.indexDir, false); err != nil {
+	if d.index, err = openIndexWith(d.opts.Tables, d.vol.indexFiles(), d.vol.indexDir, false); err != nil {
 		return err
 	}
 	if err := errors.Join(d.countFindings(), d.loadPass()); err != nil {
