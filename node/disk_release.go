@@ -15,7 +15,6 @@ import (
 	"github.com/cairn-storage/cairn/node/data"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/health"
-	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/node/topology"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
@@ -100,7 +99,7 @@ func (n *Node) mayReleaseFailed(ctx context.Context, id placement.DiskID, d *dis
 	if dead {
 		return true, nil
 	}
-	rebuilding, err := isRebuilding(n.root.View(), id)
+	rebuilding, err := n.root.Rebuilding(id)
 	if rebuilding || err != nil {
 		return false, err
 	}
@@ -114,26 +113,6 @@ func (n *Node) mayReleaseFailed(ctx context.Context, id placement.DiskID, d *dis
 		return false, errLastCopy
 	}
 	return true, nil
-}
-
-// isRebuilding reports whether shards of a disk that is marked out are on their way to others, or
-// are about to be. If no disk can take them, the rebuild waits for the replacement.
-func isRebuilding(view *root.View, id placement.DiskID) (bool, error) {
-	var rows []placement.PG
-	for _, pg := range view.PGs() {
-		if slices.Contains(pg.Sources(), id) {
-			return true, nil
-		}
-		if pg.Has(id) {
-			rows = append(rows, *pg)
-		}
-	}
-	topo, err := view.Topology()
-	if err != nil {
-		return false, err
-	}
-	moves, err := placement.Replace(topo, view.Policies(), rows)
-	return len(moves) > 0, err
 }
 
 // mayReleaseDrained reports whether `cairn plan status`, which also says what a drain waits for, calls

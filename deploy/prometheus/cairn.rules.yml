@@ -19,7 +19,7 @@ groups:
       # The disks that those conditions affect.
       - record: cluster_condition_disk:cairn_disk_condition:agreed
         expr: |
-          group by (cluster, condition, disk, node, path, device, serial) (cairn_disk_condition)
+          group by (cluster, condition, disk, node, path, device, serial) (cairn_disk_condition == 1)
             and on (cluster, condition) cluster_condition:cairn_condition:agreed
       # The first rule, without the nodes that are drained and so may be switched off.
       - record: cluster_node_zone:cairn_node_up:needed
@@ -142,8 +142,8 @@ groups:
           summary: "{{ if $labels.disk }}Disk {{ $labels.disk }} of node {{ $labels.node }} in{{ else }}A disk of{{ end }} cluster {{ $labels.cluster }} needs attention: {{ $labels.condition }}."
           description: >-
             {{ if $labels.disk }}Path {{ or $labels.path "unknown" }}, device {{ or $labels.device "unknown" }}, serial {{ or $labels.serial "unknown" }}
-            {{- with printf "max(cairn_disk_fill_ratio{cluster=%q,disk=%q})" $labels.cluster $labels.disk | query }}, {{ . | first | value | humanizePercentage }} full{{ end }}
-            {{- with printf "max(cairn_disk_write_latency_seconds{cluster=%q,disk=%q})" $labels.cluster $labels.disk | query }}, latency {{ . | first | value | humanizeDuration }}{{ end }}.{{ end }}
+            {{- with printf "max(cairn_disk_fill_ratio{cluster=%q,disk=%q} >= 0)" $labels.cluster $labels.disk | query }}, {{ . | first | value | humanizePercentage }} full{{ end }}
+            {{- with printf "max(cairn_disk_write_latency_seconds{cluster=%q,disk=%q} >= 0)" $labels.cluster $labels.disk | query }}, latency {{ . | first | value | humanizeDuration }}{{ end }}.{{ end }}
           runbook_url: https://github.com/cairn-storage/cairn/blob/main/docs/operate/alerts.md#cairndiskfault
 
       - alert: CairnDamageFound
@@ -198,8 +198,8 @@ groups:
           summary: "{{ if $labels.disk }}Disk {{ $labels.disk }} of node {{ $labels.node }} in{{ else }}A disk of{{ end }} cluster {{ $labels.cluster }} is low on space: {{ $labels.condition }}."
           description: >-
             {{ if $labels.disk }}Path {{ or $labels.path "unknown" }}, device {{ or $labels.device "unknown" }}, serial {{ or $labels.serial "unknown" }}
-            {{- with printf "max(cairn_disk_fill_ratio{cluster=%q,disk=%q})" $labels.cluster $labels.disk | query }}, {{ . | first | value | humanizePercentage }} full{{ end }}
-            {{- with printf "max(cairn_disk_write_latency_seconds{cluster=%q,disk=%q})" $labels.cluster $labels.disk | query }}, latency {{ . | first | value | humanizeDuration }}{{ end }}.{{ end }}
+            {{- with printf "max(cairn_disk_fill_ratio{cluster=%q,disk=%q} >= 0)" $labels.cluster $labels.disk | query }}, {{ . | first | value | humanizePercentage }} full{{ end }}
+            {{- with printf "max(cairn_disk_write_latency_seconds{cluster=%q,disk=%q} >= 0)" $labels.cluster $labels.disk | query }}, latency {{ . | first | value | humanizeDuration }}{{ end }}.{{ end }}
           runbook_url: https://github.com/cairn-storage/cairn/blob/main/docs/operate/alerts.md#cairnspacelow
 
       - alert: CairnFillingUp

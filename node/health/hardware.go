@@ -70,25 +70,15 @@ func releasedFault(n Node, d Disk) Condition {
 	return c
 }
 
-// DiskCondition is a condition of one disk.
-type DiskCondition struct {
-	Node string
-	Disk Disk
-	Condition
-}
-
-// DiskConditions returns the conditions that affect single disks.
-func (s *Status) DiskConditions() (all []DiskCondition) {
+// DiskConditions returns the conditions that affect each disk, by its number.
+func (s *Status) DiskConditions() map[uint32][]Condition {
 	byName := map[string][]Condition{}
 	for _, c := range s.Conditions {
 		for _, name := range c.Affected {
 			byName[name] = append(byName[name], c)
 		}
 	}
-	s.eachDisk(func(n Node, d Disk) {
-		for _, c := range byName[diskName(n, d)] {
-			all = append(all, DiskCondition{n.Name, d, c})
-		}
-	})
-	return all
+	byDisk := map[uint32][]Condition{}
+	s.eachDisk(func(n Node, d Disk) { byDisk[d.ID] = byName[diskName(n, d)] })
+	return byDisk
 }

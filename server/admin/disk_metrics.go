@@ -2,6 +2,7 @@ package admin
 
 import (
 	"fmt"
+	"math"
 	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -27,32 +28,36 @@ func diskLabels(node string, d client.Disk, more ...string) []string {
 }
 
 func emitDisks(st *health.Status, gauge emit) {
+	conditions := st.DiskConditions()
 	for _, z := range st.Zones {
 		for _, n := range z.Nodes {
 			for _, d := range n.Disks {
-				emitDisk(n.Name, d, gauge)
+				if d.State != placement.DiskRetired.String() {
+					emitDisk(n.Name, d, conditions[d.ID], gauge)
+				}
 			}
-		}
-	}
-	emitted := map[string]bool{} // labels must be unique
-	for _, c := range st.DiskConditions() {
-		key := fmt.Sprint(c.Disk.ID, " ", c.Name)
-		if c.Severity != health.Info && !emitted[key] {
-			emitted[key] = true
-			gauge(descDiskCondition, 1, diskLabels(c.Node, c.Disk, c.Name)...)
 		}
 	}
 }
 
-func emitDisk(node string, d client.Disk, gauge emit) {
-	if d.State == placement.DiskRetired.String() {
-		return
-	}
-	gauge(descDiskInfo, 1, diskLabels(node, d, d.State, d.Health)...)
+func emitDisk(node string, d client.Disk, conditions []health.Condition, gauge emit) {
+	fill, latency := math.NaN(), math.NaN()
 	if d.Fill != nil {
-		gauge(descDiskFill, *d.Fill, diskLabels(node, d)...)
+		fill = *d.Fill
 	}
 	if d.Latency > 0 {
-		gauge(descDiskLatency, float64(d.Latency), diskLabels(node, d)...)
+		latency = float64(d.Latency)
+	}
+	gauge(descDiskInfo, 1, diskLabels(node, d, d.State, d.Health)...)
+	gauge(descDiskFill, fill, diskLabels(node, d)...)
+	gauge(descDiskLatency, latency, diskLabels(node, d)...)
+	active := map[string]bool{"disk-failed": false} // so that a healthy disk has a series
+	for _, c := range conditions {
+		if c.Severity != health.Info {
+			active[c.Name] = true
+		}
+	}
+	for name, holds := range active {
+		gauge(descDiskCondition, one(holds), diskLabels(node, d, name)...)
 	}
 }

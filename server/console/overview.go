@@ -149,7 +149,7 @@ func diskLatency(d client.Disk) string {
 }
 
 func nodeDisks(n client.Node) *ui.Table {
-	disks := ui.NewTable("The node has no disks. Add one with cairn disk add.", "Disk", "Device", "State", "Class", "Used", ">Latency", ">Shards", ">Damaged", "")
+	disks := ui.NewTable("The node has no disks. Add one with cairn disk add.", "Disk", "State", "Class", "Used", ">Shards", ">Damaged", ">Latency", "Device", "")
 	for _, d := range n.Disks {
 		var used, shards, damaged any = "Unknown", "Unknown", "Unknown"
 		if ui.UsageKnown(d) && n.Reachable {
@@ -166,8 +166,8 @@ func nodeDisks(n client.Node) *ui.Table {
 		if state == "healthy" && !n.Reachable {
 			state = "unknown"
 		}
-		disks.Add([]any{fmt.Sprint("Disk ", d.ID), ui.Muted(d.Path)}, diskDevice(d), []any{badge(state), ui.Muted(d.Reason)}, d.Class,
-			used, diskLatency(d), shards, damaged, buttons(fmt.Sprint("disk ", d.ID),
+		disks.Add([]any{fmt.Sprint("Disk ", d.ID), ui.Muted(d.Path)}, []any{badge(state), ui.Muted(d.Reason)}, d.Class,
+			used, shards, damaged, diskLatency(d), diskDevice(d), buttons(fmt.Sprint("disk ", d.ID),
 				link("What if", href("/what-if", "without", ui.DiskName(d))), link("Drain", href("/operations", "drain", fmt.Sprint(d.ID)))))
 	}
 	return disks
