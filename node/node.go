@@ -205,7 +205,7 @@ func (n *Node) openRaft() (err error) {
 	}
 	n.rootServer = root.NewServer(n.host, n.fabric)
 	n.root = root.StartClient(root.ClientConfig{
-		Fabric: n.fabric, Logger: n.log, Seeds: n.seeds(), Session: randomSession(), Beat: n.heartbeat,
+		Fabric: n.fabric, Logger: n.log, Seeds: n.seeds(), Session: randomSession(), Beat: n.heartbeat, Retries: n.retries,
 	})
 	n.fence.history.view.Store(n.root.View())
 	n.onClose(func() error { n.rootServer.Close(); n.root.Close(); return nil })

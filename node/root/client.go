@@ -49,6 +49,8 @@ type ClientConfig struct {
 	Session *raftgroup.Session
 	// Beat returns the node's next heartbeat.
 	Beat func() *pb.HeartbeatRequest
+	// Retries learns when no replica supplies the map. It may be nil.
+	Retries store.Retries
 }
 
 // StartClient starts to follow the root. It returns at once: the view is empty
@@ -60,7 +62,7 @@ func StartClient(cfg ClientConfig) *Client {
 		finder: leader.New(cfg.Fabric), seeds: cfg.Seeds, session: cfg.Session, life: ctx, cancel: cancel,
 		prober: prober{fabric: cfg.Fabric, outcomes: map[placement.NodeID]outcome{}},
 	}
-	c.done.Go(func() { c.follow(ctx) })
+	c.done.Go(func() { c.follow(ctx, retry.Track(cfg.Retries, "map-update", "")) })
 	c.done.Go(func() { c.beat(ctx, cfg.Beat) })
 	return c
 }
@@ -152,14 +154,16 @@ func (c *Client) Wait(ctx context.Context, cond func(*View) bool) error {
 
 // follow keeps the view up to date, at whichever replica answers; this node's
 // own is asked first.
-func (c *Client) follow(ctx context.Context) {
+func (c *Client) follow(ctx context.Context, task retry.Task) {
 	for try := 0; ctx.Err() == nil; {
 		replicas := c.replicas()
 		at := replicas[try%len(replicas)]
 		if try == 0 && slices.Contains(replicas, c.fabric.Self()) {
 			at = c.fabric.Self()
 		}
-		if err := c.watchOnce(ctx, at); err != nil {
+		err := c.watchOnce(ctx, at)
+		task.Note(err)
+		if err != nil {
 			c.log.Debug("map watch", "node", at, "err", err)
 			try++
 			retry.Sleep(ctx, 200*time.Millisecond)

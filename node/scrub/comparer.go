@@ -62,8 +62,6 @@ func (c *comparer) ask() {
 }
 
 func (c *comparer) run(ctx context.Context) {
-	task := c.cfg.track("index-comparison", c.id)
-	defer task.Done()
 	backoff := retry.Exponential(firstLook, lookInterval)
 	for retry.SleepOrWake(ctx, backoff.Next(), c.wake) == nil {
 		c.locked(func() {
@@ -73,7 +71,6 @@ func (c *comparer) run(ctx context.Context) {
 			c.asked, c.running = false, true
 		})
 		oldest, err := c.round(ctx)
-		task.Note(err)
 		if err == nil {
 			backoff = retry.Exponential(lookInterval, lookInterval) // the short delays apply only until a round has succeeded
 		}
