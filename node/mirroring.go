@@ -276,6 +276,7 @@ func (m *metaMirror) keepMirrored(ctx context.Context) {
 		if errors.Is(err, errOutOfDate) {
 			return
 		}
+		m.track("metadata-mirror").Note(err)
 		if err != nil && !diskfs.Exhausted(err) {
 			m.log.Error("cannot invalidate an old metadata mirror", "err", err)
 		}
@@ -326,6 +327,7 @@ func (m *metaMirror) follow(w *mirrorWatch) error {
 		m.fs.Explain(mirrorMove{at})
 		m.fs.End()
 	}
+	m.leaveReleased(disks)
 	at, _ = m.fs.Disk()
 	if at != "" || !changed && now.Before(w.attemptAt) {
 		return nil

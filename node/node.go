@@ -209,13 +209,13 @@ func (n *Node) openRaft() (err error) {
 	}
 	n.rootServer = root.NewServer(n.host, n.fabric)
 	n.root = root.StartClient(root.ClientConfig{
-		Fabric: n.fabric, Logger: n.log, Seeds: n.seeds(), Session: randomSession(), Beat: n.heartbeat,
+		Fabric: n.fabric, Logger: n.log, Seeds: n.seeds(), Session: randomSession(), Beat: n.heartbeat, Retries: n.retries,
 	})
 	n.fence.history.view.Store(n.root.View())
 	n.onClose(func() error { n.rootServer.Close(); n.root.Close(); return nil })
 	n.meta = meta.NewServer(n.host, n.root.View(), n.fabric, n.log, n.opts.Machines...)
 	n.meta.Root = n.root
-	n.planner = root.StartPlanner(n.root, n.rootServer, n.cfg.DownOut, n.cfg.OneZone, n.Recovery().CheckJournals, n.log)
+	n.planner = root.StartPlanner(n.root, n.rootServer, n.cfg.DownOut, n.cfg.OneZone, n.Recovery().CheckJournals, n.log, n.retries)
 	n.onClose(func() error { n.planner.Close(); return nil })
 	return n.resumeGroups()
 }

@@ -27,6 +27,8 @@ func (n *Node) serveReport(ctx context.Context) {
 			r.SplitFrom = n.fence.givenUp.splitFrom()
 			r.FewDescriptors = probes.headroom.Low()
 			r.Links = n.linkReports()
+			r.Devices = n.disks.devices(probes)
+			r.Stuck = health.StuckWork(n.retries.Stuck())
 			r.OffsiteTarget = n.cfg.Offsite.Target
 			n.mirror.report(r)
 			n.completeReport(r)

@@ -60,6 +60,8 @@ type ReportReply struct {
 	RootKeys          *RootKeyReport         `protobuf:"bytes,51,opt,name=root_keys,json=rootKeys,proto3" json:"root_keys,omitempty"`                                                                                                    // absent until the services start
 	Listeners         []*ListenerReport      `protobuf:"bytes,90,rep,name=listeners,proto3" json:"listeners,omitempty"`                                                                                                                  // absent until the services start
 	OffsiteTarget     string                 `protobuf:"bytes,56,opt,name=offsite_target,json=offsiteTarget,proto3" json:"offsite_target,omitempty"`
+	Stuck             []*StuckWork           `protobuf:"bytes,124,rep,name=stuck,proto3" json:"stuck,omitempty"` // the oldest of each kind
+	Devices           []*DeviceReport        `protobuf:"bytes,125,rep,name=devices,proto3" json:"devices,omitempty"`
 	Links             []*LinkReport          `protobuf:"bytes,120,rep,name=links,proto3" json:"links,omitempty"`        // that it bypasses or has closed
 	Requests          []*RequestReport       `protobuf:"bytes,121,rep,name=requests,proto3" json:"requests,omitempty"`  // of its clients, that have lately failed or hang
 	Bypassed          bool                   `protobuf:"varint,122,opt,name=bypassed,proto3" json:"bypassed,omitempty"` // it asks load balancers to pass it over
@@ -328,6 +330,20 @@ func (x *ReportReply) GetOffsiteTarget() string {
 	return ""
 }
 
+func (x *ReportReply) GetStuck() []*StuckWork {
+	if x != nil {
+		return x.Stuck
+	}
+	return nil
+}
+
+func (x *ReportReply) GetDevices() []*DeviceReport {
+	if x != nil {
+		return x.Devices
+	}
+	return nil
+}
+
 func (x *ReportReply) GetLinks() []*LinkReport {
 	if x != nil {
 		return x.Links
@@ -519,6 +535,176 @@ func (x *RequestReport) GetCause() uint32 {
 	return 0
 }
 
+// DeviceReport is the hardware of a disk that belongs at one of the node's paths.
+type DeviceReport struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Uuid          []byte                 `protobuf:"bytes,1,opt,name=uuid,proto3" json:"uuid,omitempty"`                             // of the disk
+	Device        string                 `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"`                         // such as /dev/sdb; empty if the filesystem has no block device
+	Serial        string                 `protobuf:"bytes,3,opt,name=serial,proto3" json:"serial,omitempty"`                         // empty if the kernel does not know it
+	LatencyUs     uint64                 `protobuf:"varint,4,opt,name=latency_us,json=latencyUs,proto3" json:"latency_us,omitempty"` // of a recent write with its sync; 0: not known
+	Released      bool                   `protobuf:"varint,5,opt,name=released,proto3" json:"released,omitempty"`                    // the node has closed it so that it can be unmounted
+	Fault         string                 `protobuf:"bytes,6,opt,name=fault,proto3" json:"fault,omitempty"`                           // of a released disk; empty if it was drained
+	Hung          bool                   `protobuf:"varint,7,opt,name=hung,proto3" json:"hung,omitempty"`                            // the fault is that it completed no writes
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeviceReport) Reset() {
+	*x = DeviceReport{}
+	mi := &file_health_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeviceReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeviceReport) ProtoMessage() {}
+
+func (x *DeviceReport) ProtoReflect() protoreflect.Message {
+	mi := &file_health_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeviceReport.ProtoReflect.Descriptor instead.
+func (*DeviceReport) Descriptor() ([]byte, []int) {
+	return file_health_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *DeviceReport) GetUuid() []byte {
+	if x != nil {
+		return x.Uuid
+	}
+	return nil
+}
+
+func (x *DeviceReport) GetDevice() string {
+	if x != nil {
+		return x.Device
+	}
+	return ""
+}
+
+func (x *DeviceReport) GetSerial() string {
+	if x != nil {
+		return x.Serial
+	}
+	return ""
+}
+
+func (x *DeviceReport) GetLatencyUs() uint64 {
+	if x != nil {
+		return x.LatencyUs
+	}
+	return 0
+}
+
+func (x *DeviceReport) GetReleased() bool {
+	if x != nil {
+		return x.Released
+	}
+	return false
+}
+
+func (x *DeviceReport) GetFault() string {
+	if x != nil {
+		return x.Fault
+	}
+	return ""
+}
+
+func (x *DeviceReport) GetHung() bool {
+	if x != nil {
+		return x.Hung
+	}
+	return false
+}
+
+// StuckWork is a retry loop that has made no progress for a minute.
+type StuckWork struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	Resource      string                 `protobuf:"bytes,2,opt,name=resource,proto3" json:"resource,omitempty"`         // empty for the work of a node or of the cluster
+	ForMs         int64                  `protobuf:"varint,3,opt,name=for_ms,json=forMs,proto3" json:"for_ms,omitempty"` // since its last progress
+	Error         string                 `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`               // of its last attempt
+	More          uint32                 `protobuf:"varint,5,opt,name=more,proto3" json:"more,omitempty"`                // how many of the same kind the report leaves out after it
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StuckWork) Reset() {
+	*x = StuckWork{}
+	mi := &file_health_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StuckWork) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StuckWork) ProtoMessage() {}
+
+func (x *StuckWork) ProtoReflect() protoreflect.Message {
+	mi := &file_health_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StuckWork.ProtoReflect.Descriptor instead.
+func (*StuckWork) Descriptor() ([]byte, []int) {
+	return file_health_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *StuckWork) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *StuckWork) GetResource() string {
+	if x != nil {
+		return x.Resource
+	}
+	return ""
+}
+
+func (x *StuckWork) GetForMs() int64 {
+	if x != nil {
+		return x.ForMs
+	}
+	return 0
+}
+
+func (x *StuckWork) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
+func (x *StuckWork) GetMore() uint32 {
+	if x != nil {
+		return x.More
+	}
+	return 0
+}
+
 // ListenerReport describes an open listener.
 type ListenerReport struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -533,7 +719,7 @@ type ListenerReport struct {
 
 func (x *ListenerReport) Reset() {
 	*x = ListenerReport{}
-	mi := &file_health_proto_msgTypes[3]
+	mi := &file_health_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -545,7 +731,7 @@ func (x *ListenerReport) String() string {
 func (*ListenerReport) ProtoMessage() {}
 
 func (x *ListenerReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[3]
+	mi := &file_health_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -558,7 +744,7 @@ func (x *ListenerReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListenerReport.ProtoReflect.Descriptor instead.
 func (*ListenerReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{3}
+	return file_health_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ListenerReport) GetName() string {
@@ -607,7 +793,7 @@ type RootKeyReport struct {
 
 func (x *RootKeyReport) Reset() {
 	*x = RootKeyReport{}
-	mi := &file_health_proto_msgTypes[4]
+	mi := &file_health_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -619,7 +805,7 @@ func (x *RootKeyReport) String() string {
 func (*RootKeyReport) ProtoMessage() {}
 
 func (x *RootKeyReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[4]
+	mi := &file_health_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -632,7 +818,7 @@ func (x *RootKeyReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RootKeyReport.ProtoReflect.Descriptor instead.
 func (*RootKeyReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{4}
+	return file_health_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *RootKeyReport) GetKeys() []*RootKeyState {
@@ -662,7 +848,7 @@ type RootKeyState struct {
 
 func (x *RootKeyState) Reset() {
 	*x = RootKeyState{}
-	mi := &file_health_proto_msgTypes[5]
+	mi := &file_health_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -674,7 +860,7 @@ func (x *RootKeyState) String() string {
 func (*RootKeyState) ProtoMessage() {}
 
 func (x *RootKeyState) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[5]
+	mi := &file_health_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -687,7 +873,7 @@ func (x *RootKeyState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RootKeyState.ProtoReflect.Descriptor instead.
 func (*RootKeyState) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{5}
+	return file_health_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *RootKeyState) GetName() string {
@@ -750,7 +936,7 @@ type ReplicaReport struct {
 
 func (x *ReplicaReport) Reset() {
 	*x = ReplicaReport{}
-	mi := &file_health_proto_msgTypes[6]
+	mi := &file_health_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -762,7 +948,7 @@ func (x *ReplicaReport) String() string {
 func (*ReplicaReport) ProtoMessage() {}
 
 func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[6]
+	mi := &file_health_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -775,7 +961,7 @@ func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaReport.ProtoReflect.Descriptor instead.
 func (*ReplicaReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{6}
+	return file_health_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ReplicaReport) GetGroup() uint32 {
@@ -903,7 +1089,7 @@ type StallReport struct {
 
 func (x *StallReport) Reset() {
 	*x = StallReport{}
-	mi := &file_health_proto_msgTypes[7]
+	mi := &file_health_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -915,7 +1101,7 @@ func (x *StallReport) String() string {
 func (*StallReport) ProtoMessage() {}
 
 func (x *StallReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[7]
+	mi := &file_health_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -928,7 +1114,7 @@ func (x *StallReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StallReport.ProtoReflect.Descriptor instead.
 func (*StallReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{7}
+	return file_health_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *StallReport) GetDisk() uint32 {
@@ -969,7 +1155,7 @@ type JournalReplicas struct {
 
 func (x *JournalReplicas) Reset() {
 	*x = JournalReplicas{}
-	mi := &file_health_proto_msgTypes[8]
+	mi := &file_health_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -981,7 +1167,7 @@ func (x *JournalReplicas) String() string {
 func (*JournalReplicas) ProtoMessage() {}
 
 func (x *JournalReplicas) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[8]
+	mi := &file_health_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -994,7 +1180,7 @@ func (x *JournalReplicas) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalReplicas.ProtoReflect.Descriptor instead.
 func (*JournalReplicas) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{8}
+	return file_health_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *JournalReplicas) GetDisks() []uint32 {
@@ -1016,7 +1202,7 @@ type VolumesReport struct {
 
 func (x *VolumesReport) Reset() {
 	*x = VolumesReport{}
-	mi := &file_health_proto_msgTypes[9]
+	mi := &file_health_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1028,7 +1214,7 @@ func (x *VolumesReport) String() string {
 func (*VolumesReport) ProtoMessage() {}
 
 func (x *VolumesReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[9]
+	mi := &file_health_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1041,7 +1227,7 @@ func (x *VolumesReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VolumesReport.ProtoReflect.Descriptor instead.
 func (*VolumesReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{9}
+	return file_health_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *VolumesReport) GetProcess() string {
@@ -1076,7 +1262,7 @@ type BacklogReport struct {
 
 func (x *BacklogReport) Reset() {
 	*x = BacklogReport{}
-	mi := &file_health_proto_msgTypes[10]
+	mi := &file_health_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1088,7 +1274,7 @@ func (x *BacklogReport) String() string {
 func (*BacklogReport) ProtoMessage() {}
 
 func (x *BacklogReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[10]
+	mi := &file_health_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1101,7 +1287,7 @@ func (x *BacklogReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BacklogReport.ProtoReflect.Descriptor instead.
 func (*BacklogReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{10}
+	return file_health_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *BacklogReport) GetMissing() []*MissingShards {
@@ -1131,7 +1317,7 @@ type MissingShards struct {
 
 func (x *MissingShards) Reset() {
 	*x = MissingShards{}
-	mi := &file_health_proto_msgTypes[11]
+	mi := &file_health_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1143,7 +1329,7 @@ func (x *MissingShards) String() string {
 func (*MissingShards) ProtoMessage() {}
 
 func (x *MissingShards) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[11]
+	mi := &file_health_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1156,7 +1342,7 @@ func (x *MissingShards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissingShards.ProtoReflect.Descriptor instead.
 func (*MissingShards) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{11}
+	return file_health_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *MissingShards) GetPg() uint32 {
@@ -1209,7 +1395,7 @@ type OwedReport struct {
 
 func (x *OwedReport) Reset() {
 	*x = OwedReport{}
-	mi := &file_health_proto_msgTypes[12]
+	mi := &file_health_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1221,7 +1407,7 @@ func (x *OwedReport) String() string {
 func (*OwedReport) ProtoMessage() {}
 
 func (x *OwedReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[12]
+	mi := &file_health_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1234,7 +1420,7 @@ func (x *OwedReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwedReport.ProtoReflect.Descriptor instead.
 func (*OwedReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{12}
+	return file_health_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *OwedReport) GetDebtsByLeft() map[uint32]uint64 {
@@ -1346,7 +1532,7 @@ type FillReport struct {
 
 func (x *FillReport) Reset() {
 	*x = FillReport{}
-	mi := &file_health_proto_msgTypes[13]
+	mi := &file_health_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1358,7 +1544,7 @@ func (x *FillReport) String() string {
 func (*FillReport) ProtoMessage() {}
 
 func (x *FillReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[13]
+	mi := &file_health_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1371,7 +1557,7 @@ func (x *FillReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FillReport.ProtoReflect.Descriptor instead.
 func (*FillReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{13}
+	return file_health_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *FillReport) GetPg() uint32 {
@@ -1443,7 +1629,7 @@ type PaceReport struct {
 
 func (x *PaceReport) Reset() {
 	*x = PaceReport{}
-	mi := &file_health_proto_msgTypes[14]
+	mi := &file_health_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1455,7 +1641,7 @@ func (x *PaceReport) String() string {
 func (*PaceReport) ProtoMessage() {}
 
 func (x *PaceReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[14]
+	mi := &file_health_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1468,7 +1654,7 @@ func (x *PaceReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaceReport.ProtoReflect.Descriptor instead.
 func (*PaceReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{14}
+	return file_health_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PaceReport) GetRecentBytes() float64 {
@@ -1524,7 +1710,7 @@ type DiskReport struct {
 
 func (x *DiskReport) Reset() {
 	*x = DiskReport{}
-	mi := &file_health_proto_msgTypes[15]
+	mi := &file_health_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1536,7 +1722,7 @@ func (x *DiskReport) String() string {
 func (*DiskReport) ProtoMessage() {}
 
 func (x *DiskReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[15]
+	mi := &file_health_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1549,7 +1735,7 @@ func (x *DiskReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskReport.ProtoReflect.Descriptor instead.
 func (*DiskReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{15}
+	return file_health_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *DiskReport) GetDisk() uint32 {
@@ -1687,7 +1873,7 @@ type HostReport struct {
 
 func (x *HostReport) Reset() {
 	*x = HostReport{}
-	mi := &file_health_proto_msgTypes[16]
+	mi := &file_health_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1699,7 +1885,7 @@ func (x *HostReport) String() string {
 func (*HostReport) ProtoMessage() {}
 
 func (x *HostReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[16]
+	mi := &file_health_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1712,7 +1898,7 @@ func (x *HostReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostReport.ProtoReflect.Descriptor instead.
 func (*HostReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{16}
+	return file_health_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *HostReport) GetHost() string {
@@ -1780,7 +1966,7 @@ type ProcessReport struct {
 
 func (x *ProcessReport) Reset() {
 	*x = ProcessReport{}
-	mi := &file_health_proto_msgTypes[17]
+	mi := &file_health_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1792,7 +1978,7 @@ func (x *ProcessReport) String() string {
 func (*ProcessReport) ProtoMessage() {}
 
 func (x *ProcessReport) ProtoReflect() protoreflect.Message {
-	mi := &file_health_proto_msgTypes[17]
+	mi := &file_health_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1805,7 +1991,7 @@ func (x *ProcessReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessReport.ProtoReflect.Descriptor instead.
 func (*ProcessReport) Descriptor() ([]byte, []int) {
-	return file_health_proto_rawDescGZIP(), []int{17}
+	return file_health_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ProcessReport) GetPid() uint32 {
@@ -1855,7 +2041,7 @@ var File_health_proto protoreflect.FileDescriptor
 const file_health_proto_rawDesc = "" +
 	"\n" +
 	"\fhealth.proto\x12\x05cairn\x1a\n" +
-	"call.proto\x1a\tjob.proto\x1a\vscrub.proto\"\x8c\r\n" +
+	"call.proto\x1a\tjob.proto\x1a\vscrub.proto\"\xe3\r\n" +
 	"\vReportReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x14\n" +
 	"\x05build\x18\x02 \x01(\tR\x05build\x12\x19\n" +
@@ -1895,7 +2081,9 @@ const file_health_proto_rawDesc = "" +
 	"split_from\x18< \x03(\rR\tsplitFrom\x121\n" +
 	"\troot_keys\x183 \x01(\v2\x14.cairn.RootKeyReportR\brootKeys\x123\n" +
 	"\tlisteners\x18Z \x03(\v2\x15.cairn.ListenerReportR\tlisteners\x12%\n" +
-	"\x0eoffsite_target\x188 \x01(\tR\roffsiteTarget\x12'\n" +
+	"\x0eoffsite_target\x188 \x01(\tR\roffsiteTarget\x12&\n" +
+	"\x05stuck\x18| \x03(\v2\x10.cairn.StuckWorkR\x05stuck\x12-\n" +
+	"\adevices\x18} \x03(\v2\x13.cairn.DeviceReportR\adevices\x12'\n" +
 	"\x05links\x18x \x03(\v2\x11.cairn.LinkReportR\x05links\x120\n" +
 	"\brequests\x18y \x03(\v2\x14.cairn.RequestReportR\brequests\x12\x1a\n" +
 	"\bbypassed\x18z \x01(\bR\bbypassed\x1aD\n" +
@@ -1921,7 +2109,22 @@ const file_health_proto_rawDesc = "" +
 	"\x06for_ms\x18\x06 \x01(\x03R\x05forMs\x12\x1f\n" +
 	"\vunbroken_ms\x18\a \x01(\x03R\n" +
 	"unbrokenMs\x12\x14\n" +
-	"\x05cause\x18\b \x01(\rR\x05cause\"\x9c\x01\n" +
+	"\x05cause\x18\b \x01(\rR\x05cause\"\xb7\x01\n" +
+	"\fDeviceReport\x12\x12\n" +
+	"\x04uuid\x18\x01 \x01(\fR\x04uuid\x12\x16\n" +
+	"\x06device\x18\x02 \x01(\tR\x06device\x12\x16\n" +
+	"\x06serial\x18\x03 \x01(\tR\x06serial\x12\x1d\n" +
+	"\n" +
+	"latency_us\x18\x04 \x01(\x04R\tlatencyUs\x12\x1a\n" +
+	"\breleased\x18\x05 \x01(\bR\breleased\x12\x14\n" +
+	"\x05fault\x18\x06 \x01(\tR\x05fault\x12\x12\n" +
+	"\x04hung\x18\a \x01(\bR\x04hung\"|\n" +
+	"\tStuckWork\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x1a\n" +
+	"\bresource\x18\x02 \x01(\tR\bresource\x12\x15\n" +
+	"\x06for_ms\x18\x03 \x01(\x03R\x05forMs\x12\x14\n" +
+	"\x05error\x18\x04 \x01(\tR\x05error\x12\x12\n" +
+	"\x04more\x18\x05 \x01(\rR\x04more\"\x9c\x01\n" +
 	"\x0eListenerReport\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x10\n" +
@@ -2089,78 +2292,82 @@ func file_health_proto_rawDescGZIP() []byte {
 	return file_health_proto_rawDescData
 }
 
-var file_health_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
+var file_health_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
 var file_health_proto_goTypes = []any{
 	(*ReportReply)(nil),     // 0: cairn.ReportReply
 	(*LinkReport)(nil),      // 1: cairn.LinkReport
 	(*RequestReport)(nil),   // 2: cairn.RequestReport
-	(*ListenerReport)(nil),  // 3: cairn.ListenerReport
-	(*RootKeyReport)(nil),   // 4: cairn.RootKeyReport
-	(*RootKeyState)(nil),    // 5: cairn.RootKeyState
-	(*ReplicaReport)(nil),   // 6: cairn.ReplicaReport
-	(*StallReport)(nil),     // 7: cairn.StallReport
-	(*JournalReplicas)(nil), // 8: cairn.JournalReplicas
-	(*VolumesReport)(nil),   // 9: cairn.VolumesReport
-	(*BacklogReport)(nil),   // 10: cairn.BacklogReport
-	(*MissingShards)(nil),   // 11: cairn.MissingShards
-	(*OwedReport)(nil),      // 12: cairn.OwedReport
-	(*FillReport)(nil),      // 13: cairn.FillReport
-	(*PaceReport)(nil),      // 14: cairn.PaceReport
-	(*DiskReport)(nil),      // 15: cairn.DiskReport
-	(*HostReport)(nil),      // 16: cairn.HostReport
-	(*ProcessReport)(nil),   // 17: cairn.ProcessReport
-	nil,                     // 18: cairn.ReportReply.CertificateExpiryEntry
-	nil,                     // 19: cairn.ReportReply.CertificateStartEntry
-	nil,                     // 20: cairn.VolumesReport.AbandonedEntry
-	nil,                     // 21: cairn.OwedReport.DebtsByLeftEntry
-	nil,                     // 22: cairn.OwedReport.HeldDeletesEntry
-	nil,                     // 23: cairn.OwedReport.DebtsByDiskEntry
-	nil,                     // 24: cairn.DiskReport.DamagedSlotsEntry
-	(*MetaScrubReport)(nil), // 25: cairn.MetaScrubReport
-	(*JobReport)(nil),       // 26: cairn.JobReport
-	(*ScrubReport)(nil),     // 27: cairn.ScrubReport
-	(*Empty)(nil),           // 28: cairn.Empty
+	(*DeviceReport)(nil),    // 3: cairn.DeviceReport
+	(*StuckWork)(nil),       // 4: cairn.StuckWork
+	(*ListenerReport)(nil),  // 5: cairn.ListenerReport
+	(*RootKeyReport)(nil),   // 6: cairn.RootKeyReport
+	(*RootKeyState)(nil),    // 7: cairn.RootKeyState
+	(*ReplicaReport)(nil),   // 8: cairn.ReplicaReport
+	(*StallReport)(nil),     // 9: cairn.StallReport
+	(*JournalReplicas)(nil), // 10: cairn.JournalReplicas
+	(*VolumesReport)(nil),   // 11: cairn.VolumesReport
+	(*BacklogReport)(nil),   // 12: cairn.BacklogReport
+	(*MissingShards)(nil),   // 13: cairn.MissingShards
+	(*OwedReport)(nil),      // 14: cairn.OwedReport
+	(*FillReport)(nil),      // 15: cairn.FillReport
+	(*PaceReport)(nil),      // 16: cairn.PaceReport
+	(*DiskReport)(nil),      // 17: cairn.DiskReport
+	(*HostReport)(nil),      // 18: cairn.HostReport
+	(*ProcessReport)(nil),   // 19: cairn.ProcessReport
+	nil,                     // 20: cairn.ReportReply.CertificateExpiryEntry
+	nil,                     // 21: cairn.ReportReply.CertificateStartEntry
+	nil,                     // 22: cairn.VolumesReport.AbandonedEntry
+	nil,                     // 23: cairn.OwedReport.DebtsByLeftEntry
+	nil,                     // 24: cairn.OwedReport.HeldDeletesEntry
+	nil,                     // 25: cairn.OwedReport.DebtsByDiskEntry
+	nil,                     // 26: cairn.DiskReport.DamagedSlotsEntry
+	(*MetaScrubReport)(nil), // 27: cairn.MetaScrubReport
+	(*JobReport)(nil),       // 28: cairn.JobReport
+	(*ScrubReport)(nil),     // 29: cairn.ScrubReport
+	(*Empty)(nil),           // 30: cairn.Empty
 }
 var file_health_proto_depIdxs = []int32{
-	6,  // 0: cairn.ReportReply.replicas:type_name -> cairn.ReplicaReport
-	15, // 1: cairn.ReportReply.disks:type_name -> cairn.DiskReport
-	16, // 2: cairn.ReportReply.host:type_name -> cairn.HostReport
-	17, // 3: cairn.ReportReply.process:type_name -> cairn.ProcessReport
-	13, // 4: cairn.ReportReply.fills:type_name -> cairn.FillReport
-	14, // 5: cairn.ReportReply.pace:type_name -> cairn.PaceReport
-	25, // 6: cairn.ReportReply.meta_scrubs:type_name -> cairn.MetaScrubReport
-	26, // 7: cairn.ReportReply.orphans:type_name -> cairn.JobReport
-	18, // 8: cairn.ReportReply.certificate_expiry:type_name -> cairn.ReportReply.CertificateExpiryEntry
-	7,  // 9: cairn.ReportReply.stalls:type_name -> cairn.StallReport
-	8,  // 10: cairn.ReportReply.journals:type_name -> cairn.JournalReplicas
-	8,  // 11: cairn.ReportReply.open_journals:type_name -> cairn.JournalReplicas
-	9,  // 12: cairn.ReportReply.volumes:type_name -> cairn.VolumesReport
-	19, // 13: cairn.ReportReply.certificate_start:type_name -> cairn.ReportReply.CertificateStartEntry
-	4,  // 14: cairn.ReportReply.root_keys:type_name -> cairn.RootKeyReport
-	3,  // 15: cairn.ReportReply.listeners:type_name -> cairn.ListenerReport
-	1,  // 16: cairn.ReportReply.links:type_name -> cairn.LinkReport
-	2,  // 17: cairn.ReportReply.requests:type_name -> cairn.RequestReport
-	5,  // 18: cairn.RootKeyReport.keys:type_name -> cairn.RootKeyState
-	12, // 19: cairn.ReplicaReport.owed:type_name -> cairn.OwedReport
-	10, // 20: cairn.ReplicaReport.backlog:type_name -> cairn.BacklogReport
-	20, // 21: cairn.VolumesReport.abandoned:type_name -> cairn.VolumesReport.AbandonedEntry
-	11, // 22: cairn.VolumesReport.missing:type_name -> cairn.MissingShards
-	11, // 23: cairn.BacklogReport.missing:type_name -> cairn.MissingShards
-	21, // 24: cairn.OwedReport.debts_by_left:type_name -> cairn.OwedReport.DebtsByLeftEntry
-	22, // 25: cairn.OwedReport.held_deletes:type_name -> cairn.OwedReport.HeldDeletesEntry
-	26, // 26: cairn.OwedReport.debts:type_name -> cairn.JobReport
-	26, // 27: cairn.OwedReport.deletes:type_name -> cairn.JobReport
-	23, // 28: cairn.OwedReport.debts_by_disk:type_name -> cairn.OwedReport.DebtsByDiskEntry
-	27, // 29: cairn.DiskReport.scrub:type_name -> cairn.ScrubReport
-	26, // 30: cairn.DiskReport.compaction:type_name -> cairn.JobReport
-	24, // 31: cairn.DiskReport.damaged_slots:type_name -> cairn.DiskReport.DamagedSlotsEntry
-	28, // 32: cairn.Health.Report:input_type -> cairn.Empty
-	0,  // 33: cairn.Health.Report:output_type -> cairn.ReportReply
-	33, // [33:34] is the sub-list for method output_type
-	32, // [32:33] is the sub-list for method input_type
-	32, // [32:32] is the sub-list for extension type_name
-	32, // [32:32] is the sub-list for extension extendee
-	0,  // [0:32] is the sub-list for field type_name
+	8,  // 0: cairn.ReportReply.replicas:type_name -> cairn.ReplicaReport
+	17, // 1: cairn.ReportReply.disks:type_name -> cairn.DiskReport
+	18, // 2: cairn.ReportReply.host:type_name -> cairn.HostReport
+	19, // 3: cairn.ReportReply.process:type_name -> cairn.ProcessReport
+	15, // 4: cairn.ReportReply.fills:type_name -> cairn.FillReport
+	16, // 5: cairn.ReportReply.pace:type_name -> cairn.PaceReport
+	27, // 6: cairn.ReportReply.meta_scrubs:type_name -> cairn.MetaScrubReport
+	28, // 7: cairn.ReportReply.orphans:type_name -> cairn.JobReport
+	20, // 8: cairn.ReportReply.certificate_expiry:type_name -> cairn.ReportReply.CertificateExpiryEntry
+	9,  // 9: cairn.ReportReply.stalls:type_name -> cairn.StallReport
+	10, // 10: cairn.ReportReply.journals:type_name -> cairn.JournalReplicas
+	10, // 11: cairn.ReportReply.open_journals:type_name -> cairn.JournalReplicas
+	11, // 12: cairn.ReportReply.volumes:type_name -> cairn.VolumesReport
+	21, // 13: cairn.ReportReply.certificate_start:type_name -> cairn.ReportReply.CertificateStartEntry
+	6,  // 14: cairn.ReportReply.root_keys:type_name -> cairn.RootKeyReport
+	5,  // 15: cairn.ReportReply.listeners:type_name -> cairn.ListenerReport
+	4,  // 16: cairn.ReportReply.stuck:type_name -> cairn.StuckWork
+	3,  // 17: cairn.ReportReply.devices:type_name -> cairn.DeviceReport
+	1,  // 18: cairn.ReportReply.links:type_name -> cairn.LinkReport
+	2,  // 19: cairn.ReportReply.requests:type_name -> cairn.RequestReport
+	7,  // 20: cairn.RootKeyReport.keys:type_name -> cairn.RootKeyState
+	14, // 21: cairn.ReplicaReport.owed:type_name -> cairn.OwedReport
+	12, // 22: cairn.ReplicaReport.backlog:type_name -> cairn.BacklogReport
+	22, // 23: cairn.VolumesReport.abandoned:type_name -> cairn.VolumesReport.AbandonedEntry
+	13, // 24: cairn.VolumesReport.missing:type_name -> cairn.MissingShards
+	13, // 25: cairn.BacklogReport.missing:type_name -> cairn.MissingShards
+	23, // 26: cairn.OwedReport.debts_by_left:type_name -> cairn.OwedReport.DebtsByLeftEntry
+	24, // 27: cairn.OwedReport.held_deletes:type_name -> cairn.OwedReport.HeldDeletesEntry
+	28, // 28: cairn.OwedReport.debts:type_name -> cairn.JobReport
+	28, // 29: cairn.OwedReport.deletes:type_name -> cairn.JobReport
+	25, // 30: cairn.OwedReport.debts_by_disk:type_name -> cairn.OwedReport.DebtsByDiskEntry
+	29, // 31: cairn.DiskReport.scrub:type_name -> cairn.ScrubReport
+	28, // 32: cairn.DiskReport.compaction:type_name -> cairn.JobReport
+	26, // 33: cairn.DiskReport.damaged_slots:type_name -> cairn.DiskReport.DamagedSlotsEntry
+	30, // 34: cairn.Health.Report:input_type -> cairn.Empty
+	0,  // 35: cairn.Health.Report:output_type -> cairn.ReportReply
+	35, // [35:36] is the sub-list for method output_type
+	34, // [34:35] is the sub-list for method input_type
+	34, // [34:34] is the sub-list for extension type_name
+	34, // [34:34] is the sub-list for extension extendee
+	0,  // [0:34] is the sub-list for field type_name
 }
 
 func init() { file_health_proto_init() }
@@ -2177,7 +2384,7 @@ func file_health_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_health_proto_rawDesc), len(file_health_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   25,
+			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cairn-storage/cairn/internal/diskfs"
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/rpc"
@@ -47,6 +48,8 @@ type Server struct {
 	// Simulated says that the node shares its process with others, and stands for a host with
 	// drives of its own. It is set before the first Add.
 	Simulated bool
+	// Retries learns of maintenance that fails. It may be set before the first Add.
+	Retries store.Retries
 
 	log  *slog.Logger
 	self placement.NodeID
@@ -111,26 +114,33 @@ func (s *Server) Add(d *disk.Disk, path string, class placement.DiskClass) {
 	})
 }
 
-// Remove stops serving a disk and closes it without a flush: its next Open recovers.
-func (s *Server) Remove(d *disk.Disk) error {
+// Withdraw stops serving a disk. The function that it returns closes the disk without a flush, and
+// waits for its running calls. The next Open recovers.
+func (s *Server) Withdraw(d *disk.Disk) (abandon func() error) {
 	s.mu.Lock()
+	defer s.mu.Unlock()
 	i := slices.IndexFunc(s.disks, func(m *member) bool { return m.Disk == d })
 	m := s.disks[i]
 	s.disks = slices.Delete(s.disks, i, i+1)
-	s.mu.Unlock()
-	m.stop()
-	return d.Abandon()
+	return func() error {
+		m.stop()
+		return d.Abandon()
+	}
 }
 
 func (s *Server) maintain(ctx context.Context, d *disk.Disk, path string) {
 	tick := time.NewTicker(maintainEvery)
 	defer tick.Stop()
+	task := retry.Track(s.Retries, "disk-maintenance", "disk "+path)
+	defer task.Done()
 	logged := d.Found()
 	for {
 		select {
 		case <-tick.C:
 			logged = s.logFindings(d, path, logged)
-			if err := d.Maintain(ctx); err != nil && ctx.Err() == nil {
+			err := d.Maintain(ctx)
+			task.Note(err)
+			if err != nil && ctx.Err() == nil {
 				s.log.Warn("disk maintenance", "disk", path, "err", err)
 			}
 		case <-ctx.Done():
@@ -167,6 +177,18 @@ func (s *Server) Adopt(d *disk.Disk, cluster [16]byte, id placement.DiskID) erro
 		}
 	}
 	return nil
+}
+
+// Path returns where an open disk is, or "".
+func (s *Server) Path(d *disk.Disk) string {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	for _, m := range s.disks {
+		if m.Disk == d {
+			return m.path
+		}
+	}
+	return ""
 }
 
 // IsNew reports whether a disk had no number when it was added, and so had never held a shard.

@@ -34,6 +34,9 @@ const (
 
 // Server has the holders of a node.
 type Server struct {
+	// Retries learns of maintenance that fails. It may be set before the first Add.
+	Retries store.Retries
+
 	log      *slog.Logger
 	suspects *suspects
 
@@ -99,29 +102,35 @@ func (s *Server) Add(d *disk.Disk) error {
 	s.members = append(s.members, &member{h, d, func() { cancel(); <-stopped }})
 	s.done.Go(func() {
 		defer close(stopped)
-		s.maintain(ctx, h)
+		s.maintain(ctx, h, d)
 	})
 	return nil
 }
 
-// Remove closes the journal of a disk, if it is open, without a flush.
-func (s *Server) Remove(d *disk.Disk) error {
+// Withdraw stops serving the journal of a disk, if it is open. The function that it returns closes the
+// journal without a flush, and waits for its running calls.
+func (s *Server) Withdraw(d *disk.Disk) (abandon func() error) {
 	s.mu.Lock()
+	defer s.mu.Unlock()
 	i := slices.IndexFunc(s.members, func(m *member) bool { return m.disk == d })
 	if i < 0 {
-		s.mu.Unlock()
-		return nil
+		return func() error { return nil }
 	}
 	m := s.members[i]
 	s.members = slices.Delete(s.members, i, i+1)
-	s.mu.Unlock()
-	m.stop()
-	return m.Abandon()
+	return func() error {
+		m.stop()
+		return m.Abandon()
+	}
 }
 
-func (s *Server) maintain(ctx context.Context, h *holder.Holder) {
+func (s *Server) maintain(ctx context.Context, h *holder.Holder, d *disk.Disk) {
+	tasks := retry.TrackEach(s.Retries, "journal-maintenance")
+	defer tasks.Done()
 	for range retry.Ticks(ctx, maintainEvery) {
-		if err := h.Maintain(ctx); err != nil && ctx.Err() == nil {
+		err := h.Maintain(ctx)
+		tasks.Note(map[string]error{fmt.Sprint("disk ", d.Identity().Disk): err}) // a new disk gets its number later
+		if err != nil && ctx.Err() == nil {
 			s.log.Warn("journal maintenance", "err", err)
 		}
 	}
