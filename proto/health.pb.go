@@ -1526,6 +1526,7 @@ type FillReport struct {
 	Bytes         uint64                 `protobuf:"varint,6,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	Waits         string                 `protobuf:"bytes,7,opt,name=waits,proto3" json:"waits,omitempty"` // why it does not go on
 	StartedMs     int64                  `protobuf:"varint,8,opt,name=started_ms,json=startedMs,proto3" json:"started_ms,omitempty"`
+	SilentNode    uint32                 `protobuf:"varint,9,opt,name=silent_node,json=silentNode,proto3" json:"silent_node,omitempty"` // that did not answer a call, if that is why it waits
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1612,6 +1613,13 @@ func (x *FillReport) GetWaits() string {
 func (x *FillReport) GetStartedMs() int64 {
 	if x != nil {
 		return x.StartedMs
+	}
+	return 0
+}
+
+func (x *FillReport) GetSilentNode() uint32 {
+	if x != nil {
+		return x.SilentNode
 	}
 	return 0
 }
@@ -2209,7 +2217,7 @@ const file_health_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\x1a>\n" +
 	"\x10DebtsByDiskEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\"\xbd\x01\n" +
+	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\"\xde\x01\n" +
 	"\n" +
 	"FillReport\x12\x0e\n" +
 	"\x02pg\x18\x01 \x01(\rR\x02pg\x12\x12\n" +
@@ -2220,7 +2228,9 @@ const file_health_proto_rawDesc = "" +
 	"\x05bytes\x18\x06 \x01(\x04R\x05bytes\x12\x14\n" +
 	"\x05waits\x18\a \x01(\tR\x05waits\x12\x1d\n" +
 	"\n" +
-	"started_ms\x18\b \x01(\x03R\tstartedMs\"x\n" +
+	"started_ms\x18\b \x01(\x03R\tstartedMs\x12\x1f\n" +
+	"\vsilent_node\x18\t \x01(\rR\n" +
+	"silentNode\"x\n" +
 	"\n" +
 	"PaceReport\x12!\n" +
 	"\frecent_bytes\x18\x01 \x01(\x01R\vrecentBytes\x12\x14\n" +

@@ -12,6 +12,7 @@ import (
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/blob"
 	"github.com/cairn-storage/cairn/node/data"
+	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/root"
 	"github.com/cairn-storage/cairn/placement"
 	pb "github.com/cairn-storage/cairn/proto"
@@ -80,10 +81,11 @@ type Progress struct {
 	Disk    placement.DiskID
 	Gen     uint32
 	Started time.Time
-	Blobs   int    // looked at so far
-	Copied  int    // brought in so far
-	Bytes   int64  // of those
-	Waits   string // why it does not go on, empty while it does
+	Blobs   int              // looked at so far
+	Copied  int              // brought in so far
+	Bytes   int64            // of those
+	Waits   string           // why it does not go on, empty while it does
+	Silent  placement.NodeID // that did not answer a call, if that is why it waits
 
 	encoding placement.Encoding
 	retryAt  time.Time
@@ -191,7 +193,7 @@ func (f *Filler) begin(ctx context.Context, key slotKey, pg *placement.PG, d pla
 		p.partial = last.partial
 	}
 	if last != nil && last.unverified {
-		p.Waits, p.unverified = last.Waits, true // it holds until a scan says otherwise
+		p.Waits, p.Silent, p.unverified = last.Waits, last.Silent, true // it holds until a scan says otherwise
 	}
 	f.jobs[key] = p
 	f.done.Go(func() { f.job(ctx, p, pg) })
@@ -222,7 +224,7 @@ func (f *Filler) job(ctx context.Context, p *Progress, pg *placement.PG) {
 		p.retryAt = time.Now().Add(retryAfter)
 	}
 	if err != nil && !superseded {
-		p.Waits = err.Error()
+		p.Waits, p.Silent = err.Error(), fabric.SilentNode(err)
 	}
 	f.mu.Unlock()
 	select {

@@ -107,8 +107,7 @@ func (f *Facts) repairAwaitsAbsentNode() bool {
 			if fill.Waits == "" {
 				continue
 			}
-			m := failedCall.FindStringSubmatch(fill.Waits)
-			return m != nil && f.ReportOf(numbered(f.Nodes, m[1]).GetId()) == nil
+			return fill.SilentNode != 0 && f.ReportOf(fill.SilentNode) == nil
 		}
 	}
 	return false

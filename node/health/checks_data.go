@@ -183,13 +183,13 @@ func okDeletes(v *view) string {
 
 func findDeletes(v *view) []Condition {
 	if v.Facts.Cluster.GetCollectionHeld() && !v.Facts.Cluster.GetImporting() {
-		what := "the metadata was restored from a backup or recovered with loss: garbage collection is suspended, so no space is freed"
+		what, detail := "the metadata was restored from a backup or recovered with loss", "garbage collection is suspended, so no space is freed"
 		if v.Facts.Cluster.GetJobsHeld() {
-			what = "the cluster was restored from an off-site backup: lifecycle rules, replication, events, backups and garbage collection are suspended"
+			what, detail = "the cluster was restored from an off-site backup", "lifecycle rules, replication, events, backups and garbage collection are suspended"
 		}
 		return []Condition{{
 			Name: "collection-held", Severity: Warning, Affected: []string{},
-			What: what,
+			What: what, detail: detail,
 			Next: "check the result with `cairn restore check`, then run `cairn restore accept`",
 		}}
 	}
@@ -198,7 +198,7 @@ func findDeletes(v *view) []Condition {
 	}
 	return []Condition{{
 		Name: "deletes-wait", Severity: Info, Affected: []string{},
-		What: fmt.Sprintf("the space of %s is not freed yet: a disk that holds shards does not respond", counted(int(v.Deletes.Overdue), "deleted blob")),
+		What: fmt.Sprintf("the space of %s is not freed yet", counted(int(v.Deletes.Overdue), "deleted blob")), detail: "a disk that holds shards does not respond",
 		Next: "bring back the nodes that are down",
 	}}
 }

@@ -60,7 +60,7 @@ func findDisks(v *view) (out []Condition) {
 		switch {
 		case d.Reason == root.SlowReason:
 			c.Name, c.Since, c.Later = "disk-slow", d.Since, true
-			c.What = diskName(n, d) + " is being drained: " + d.Reason
+			c.What, c.detail = diskName(n, d)+" is being drained", d.Reason
 			c.Next = "replace it when `cairn plan status` reports that it is safe to switch off"
 		case v.drained(n, d):
 			return
@@ -72,11 +72,11 @@ func findDisks(v *view) (out []Condition) {
 			c = releasedFault(n, d)
 		case d.Health == data.Failed.String():
 			c.Name, c.Severity = "disk-failed", Critical
-			c.What = fmt.Sprintf("%s has failed: %s", diskName(n, d), d.Reason)
+			c.What, c.detail = diskName(n, d)+" has failed", d.Reason
 			c.Next = failedDiskAdvice(n.Name, d.Path)
 		case d.State == placement.DiskOut.String():
 			c.Name, c.Since = "disk-out", d.Since
-			c.What = fmt.Sprintf("%s is marked out: %s; its shards are rebuilt as far as other disks can take them", diskName(n, d), d.Reason)
+			c.What, c.detail = diskName(n, d)+" is marked out", d.Reason+"; its shards are rebuilt as far as other disks can take them"
 			c.Next = "bring the node back, or let the repair finish; see `cairn status`"
 			if d.Health == hungWord {
 				c.Next = "it is taken in again when it completes writes; keep it until the repair has finished"
@@ -132,7 +132,7 @@ func findSpace(v *view) (out []Condition) {
 			c.Name, c.Severity = "disk-full", Critical
 			c.What = diskName(n, d) + " is full and accepts no new shards"
 			if why := v.Beats[placement.DiskID(d.ID)].GetWhy(); why != "" && why != data.AtReserve {
-				c.What = diskName(n, d) + " accepts no new shards: " + why
+				c.What, c.detail = diskName(n, d)+" accepts no new shards", why
 				c.Next = "free space or quota on its filesystem, or raise the limit that the error names; the disk then resumes by itself"
 			}
 		case used >= fullAt:
@@ -154,7 +154,7 @@ func findSpace(v *view) (out []Condition) {
 	if full > 0 && writable == 0 && (full == in || v.outlook.TakesDataGivenRoom()) {
 		out = append(out, Condition{
 			Name: "cluster-full", Severity: Critical, Affected: []string{}, Stops: true,
-			What: "every disk is full or has failed: nothing can be written", Next: "delete data, or add disks or nodes",
+			What: "every disk is full or has failed", detail: "nothing can be written", Next: "delete data, or add disks or nodes",
 		})
 	}
 	return out

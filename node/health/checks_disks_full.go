@@ -21,7 +21,7 @@ func findHiddenFullDisks(v *view) (out []Condition) {
 		c := Condition{Name: "disk-full", Severity: Critical, Affected: []string{diskName(n, d)}}
 		switch {
 		case d.Health != data.Full.String():
-			c.What = diskName(n, d) + " was full when it last responded: it counts as full until it is marked out"
+			c.What, c.detail = diskName(n, d)+" was full when it last responded", "it counts as full until it is marked out"
 			c.Next = fmt.Sprintf("bring it back, then delete data or add disks; or wait until it is marked out, after `down_out`; "+
 				"if the node is permanently lost, run `cairn node remove %s`", n.Name)
 		case d.State == placement.DiskDraining.String():

@@ -72,8 +72,9 @@ func findBootID(v *view) (out []Condition) {
 			name := v.nodeName(uint32(id))
 			out = append(out, Condition{
 				Name: "boot-id-hidden", Severity: Warning, Later: true, Affected: []string{name},
-				What: fmt.Sprintf("node %s cannot read the boot id (%s): each restart counts as a power loss, which can leave volumes impaired", name, h.GetBootError()),
-				Next: bootid.Advice,
+				What:   fmt.Sprintf("node %s cannot read the boot id (%s)", name, h.GetBootError()),
+				detail: "each restart counts as a power loss, which can leave volumes impaired",
+				Next:   bootid.Advice,
 			})
 		}
 	}

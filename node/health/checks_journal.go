@@ -47,7 +47,7 @@ func findJournals(v *view) (out []Condition) {
 			return // that is told as it is
 		case d.Journal == journalMissing && d.Class != placement.DiskArchive.String():
 			c.Name = "journal-missing"
-			c.What = fmt.Sprintf("the journal of %s is not open: volumes journal their writes on other disks only", diskName(n, d))
+			c.What, c.detail = fmt.Sprintf("the journal of %s is not open", diskName(n, d)), "volumes journal their writes on other disks only"
 			c.Next = "the node's log says why; if the journal is damaged, the shards on the disk are still in use: drain the disk, and replace it once that has finished"
 		case d.Journal == journalFull && d.Health != data.Full.String():
 			c.Name = "journal-full"

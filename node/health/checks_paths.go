@@ -53,7 +53,7 @@ func findMissingPaths(v *view) (out []Condition) {
 			}
 			out = append(out, Condition{
 				Name: "disk-missing", Severity: Warning, Affected: []string{name},
-				What: fmt.Sprintf("%s is missing at %s: %s", name, p.Path, p.Problem),
+				What: fmt.Sprintf("%s is missing at %s", name, p.Path), detail: p.Problem,
 				Next: next,
 			})
 		}

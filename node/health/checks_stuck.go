@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -79,7 +80,7 @@ func findStuckWork(v *view) (out []Condition) {
 		}
 		rest := more[kind] + len(items) - len(shown)
 		if rest > 0 {
-			out[len(out)-1].What += fmt.Sprintf("; at least %d more of this kind are stuck", rest)
+			out[len(out)-1].detail += fmt.Sprintf("; at least %d more of this kind are stuck", rest)
 		}
 	}
 	return out
@@ -95,8 +96,9 @@ func (v *view) stuckCondition(item stuckItem) Condition {
 	since := timeOf(v.Now.Add(-time.Duration(item.ForMs) * time.Millisecond))
 	return Condition{
 		Name: "work-stuck", Severity: Warning, Since: since, Affected: affected, Later: !slices.Contains(awaitedWork, item.Kind),
+		What: fmt.Sprintf("%s on %s has made no progress%s", subject, list(item.nodes), ago(v.Now, since)),
 		// The error is quoted, because it may have the words of another store, and names that the reader is denied.
-		What: fmt.Sprintf("%s on %s has made no progress%s: %q", subject, list(item.nodes), ago(v.Now, since), v.plainError(item.Error)),
-		Next: "remove the cause that the error names, and the work continues by itself; the log of " + item.nodes[0] + " has the earlier errors",
+		detail: strconv.Quote(v.plainError(item.Error)),
+		Next:   "remove the cause that the error names, and the work continues by itself; the log of " + item.nodes[0] + " has the earlier errors",
 	}
 }

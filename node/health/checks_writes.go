@@ -36,11 +36,11 @@ func okWrites(*view) string { return "no disk hangs, and new data can be written
 func findWrites(v *view) []Condition { return append(findHungDisks(v), findRejectedWrites(v)...) }
 
 func findHungDisks(v *view) (out []Condition) {
-	add := func(name, affected, subject string, s *pb.StallReport) {
+	add := func(name, affected, subject, remedy string, s *pb.StallReport) {
 		if s == nil {
 			return
 		}
-		next := "check the kernel log of that host, and whether the filesystem is frozen, read-only or denies writes; if the device does not recover, power the host off and replace the device"
+		next := "check the kernel log of that host, and whether the filesystem is frozen, read-only or denies writes; if the device does not recover, " + remedy
 		if s.Mirror != "" {
 			next = "wait a few seconds, until the node goes on without that mirror; then check the disk that has it"
 		}
@@ -52,10 +52,10 @@ func findHungDisks(v *view) (out []Condition) {
 		})
 	}
 	for _, n := range v.Nodes {
-		add("metadata-disk-hung", n.Name, "the metadata disk of "+n.Name, v.stall(n.Id, metadataDisk))
+		add("metadata-disk-hung", n.Name, "the metadata disk of "+n.Name, "power the host off and replace the device", v.stall(n.Id, metadataDisk))
 	}
 	for _, d := range v.Disks {
-		add("disk-hung", v.Facts.diskName(d), v.Facts.diskName(d), v.stall(d.Node, d.Id))
+		add("disk-hung", v.Facts.diskName(d), v.Facts.diskName(d), "detach it with `umount -l`, mount a new one and run `cairn disk replace`", v.stall(d.Node, d.Id))
 	}
 	return out
 }

@@ -3,7 +3,6 @@ package health
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/cairn-storage/cairn/placement"
 )
@@ -63,8 +62,7 @@ func (v *view) forecast(reads service) (phrases []string) {
 	if m.String() != v.Data.blobs.And(v.Metadata.reads).String() {
 		phrases = append(phrases, "this is limited by volume journals")
 	}
-	clauses := strings.Split(majorityClause(v.Status)+classClause(v.Status, m), "; ")
-	return append(phrases, clauses[1:]...)
+	return append(phrases, caveats(v.Status, m)...)
 }
 
 // forecastNodes names the largest of the failures that writes survive, the next larger one, and the largest of all.

@@ -61,13 +61,14 @@ func TestRepairThatAnOutageHoldsUpIsItsConsequence(t *testing.T) {
 	pg.Prev = make([]placement.DiskID, len(pg.Holders))
 	pg.Prev[0] = 6
 	waits := store.Errorf(store.KindUnavailable, "fill slot", "call node 6: connection refused").Error()
-	f.Reports[1].Fills = []*pb.FillReport{{Pg: uint32(pg.ID), Disk: 1, Waits: waits}}
+	f.Reports[1].Fills = []*pb.FillReport{{Pg: uint32(pg.ID), Disk: 1, Waits: waits, SilentNode: 6}}
 	f.Reports[1].Pace = &pb.PaceReport{Slots: 1}
 	s := Compute(f)
 	require.Len(t, s.Problems, 1)
 	require.True(t, slices.ContainsFunc(s.Problems[0].Consequences, func(c Condition) bool { return c.Name == "repairing" }))
 	require.Nil(t, s.Repairs.Pace.Remaining)
 
+	f.Reports[1].Fills[0].SilentNode = 0
 	f.Reports[1].Fills[0].Waits = store.Errorf(store.KindUnavailable, "fill slot", "2 blobs have too few readable shards").Error()
 	require.Contains(t, Compute(f).Headline, "A repair is held up.")
 

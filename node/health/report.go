@@ -99,7 +99,7 @@ func (s *Source) report(ctx context.Context, stalls []*pb.StallReport) *pb.Repor
 	for _, p := range s.Fills() {
 		r.Fills = append(r.Fills, &pb.FillReport{
 			Pg: uint32(p.PG), Slot: uint32(p.Slot), Disk: uint32(p.Disk), Blobs: uint64(p.Blobs), Copied: uint64(p.Copied),
-			Bytes: uint64(p.Bytes), Waits: p.Waits, StartedMs: p.Started.UnixMilli(),
+			Bytes: uint64(p.Bytes), Waits: p.Waits, SilentNode: uint32(p.Silent), StartedMs: p.Started.UnixMilli(),
 		})
 	}
 	s.Complete(r)

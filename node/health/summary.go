@@ -3,6 +3,7 @@ package health
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
@@ -38,7 +39,7 @@ func promise(s *Status) string {
 	case reads.After[1] <= 0 || data.After[1] > reads.After[1]:
 		words += " (limited by metadata)"
 	}
-	return words + writeClause(s, both) + majorityClause(s) + classClause(s, both)
+	return strings.Join(slices.Concat([]string{words + writeClause(s, both)}, caveats(s, both)), "; ")
 }
 
 // writeClause says if writes stop before all the losses of a margin have happened.
@@ -66,15 +67,20 @@ func writeClause(s *Status, m placement.Margin) string {
 	return "; the last of these losses may leave it read-only"
 }
 
+// caveats returns what else limits a margin.
+func caveats(s *Status, m placement.Margin) []string {
+	return slices.DeleteFunc([]string{majorityClause(s), classClause(s, m)}, func(clause string) bool { return clause == "" })
+}
+
 // majorityClause names the zone that a cluster of two zones cannot do without.
 func majorityClause(s *Status) string {
 	if len(s.Zones) != 2 {
 		return ""
 	}
 	if zone := s.Metadata.MajorityZone; zone != "" {
-		return fmt.Sprintf("; zone %s holds the majority of the voters", zone)
+		return fmt.Sprintf("zone %s holds the majority of the voters", zone)
 	}
-	return "; neither zone holds the majority of the voters of every group"
+	return "neither zone holds the majority of the voters of every group"
 }
 
 // classClause names the other storage classes that hold data and survive less than a margin.
@@ -89,7 +95,7 @@ func classClause(s *Status, m placement.Margin) string {
 	case 0:
 		return ""
 	case 1:
-		return fmt.Sprintf("; data of the %s class survives less", weaker[0])
+		return fmt.Sprintf("data of the %s class survives less", weaker[0])
 	}
-	return fmt.Sprintf("; data of the %s classes survives less", list(weaker))
+	return fmt.Sprintf("data of the %s classes survives less", list(weaker))
 }
