@@ -74,6 +74,16 @@ type Waiter interface {
 	Waits(query []byte) (b Bell, patience time.Duration)
 }
 
+// Reconciler is a [Machine] with replies of which a part may differ without harm to the caller.
+//
+// A group without a majority runs a query on its rows, and again after each command that is not
+// known to be committed. It responds only if all replies are equal, or the machine reconciles them.
+type Reconciler interface {
+	// Reconcile returns a reply that is right in both states, if there is one. earlier is the reply
+	// in the first state, or the result of the last call, and differs from later.
+	Reconcile(query, earlier, later []byte) (reply []byte, ok bool)
+}
+
 // Bell numbers what queries of a namespace wait for. The machine gives the numbers.
 type Bell uint64
 

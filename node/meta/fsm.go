@@ -35,6 +35,9 @@ func newFSM(machines map[store.Kind]store.Machine) *fsm {
 	return &fsm{machines: machines, mirror: newMirror(machines)}
 }
 
+// Fork implements [raftgroup.Forker].
+func (f *fsm) Fork() raftgroup.Applier { return newFSM(f.machines) }
+
 // Apply runs one MetaCommand.
 func (f *fsm) Apply(tx *raftgroup.Txn, at store.Time, cmd []byte) ([]byte, error) {
 	c, err := decodeCommand(cmd)

@@ -77,18 +77,32 @@ func (g *replica) admit(ctx context.Context, ns store.NS, key []byte, writes boo
 // serve, so that reads go on when a move is stuck for lack of a quorum.
 func (q *question) admit(ctx context.Context) (*rangeRow, error) {
 	ns := store.NS(q.Ns)
-	if r := q.group.mirror.of(ns).find(q.Key); r != nil && r.state == received && q.Gen > r.move {
-		return r, nil // the sender's map has the commit, and nobody else serves the range since
+	if r := q.group.mirror.of(ns).find(q.Key); q.hasArrived(r) {
+		return r, nil
 	}
 	_, err := q.group.admit(ctx, ns, q.Key, false)
 	r := q.group.mirror.of(ns).find(q.Key)
 	if r == nil || r.state != frozen || q.root == nil {
 		return nil, err
 	}
-	// The target cannot have taken a write while the root has not committed the move.
-	d, err := q.root.Directory(ctx, ns, uint32(q.group.ID()))
-	if err == nil && slices.ContainsFunc(d.Ranges, func(x *pb.RangeRow) bool { return x.Gen == r.move && x.To != 0 }) {
+	if q.hasNotLeft(ctx, r) {
 		return r, nil
 	}
 	return nil, moved(leader.ReasonAgain, "the range of key %q is moving to another metadata group", q.Key)
+}
+
+// hasArrived reports whether r was received and the sender's map has the commit of its move.
+// Nobody else serves the range since.
+func (q *question) hasArrived(r *rangeRow) bool {
+	return r != nil && r.state == received && q.Gen > r.move
+}
+
+// hasNotLeft reports whether r is frozen for a move that the root has not committed. The target
+// cannot have taken a write then.
+func (q *question) hasNotLeft(ctx context.Context, r *rangeRow) bool {
+	if r == nil || r.state != frozen || q.root == nil {
+		return false
+	}
+	d, err := q.root.Directory(ctx, r.ns, uint32(q.group.ID()))
+	return err == nil && slices.ContainsFunc(d.Ranges, func(x *pb.RangeRow) bool { return x.Gen == r.move && x.To != 0 })
 }

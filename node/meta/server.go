@@ -293,26 +293,21 @@ func (q *question) onSnapshot(ctx context.Context, take func(context.Context) (*
 		return nil, err
 	}
 	defer snap.Close()
-	if slices.ContainsFunc(snap.Undecided, q.dependsOn) {
-		return nil, raftgroup.Undecided(q.group.ID())
-	}
 	state := mirror.of(ns) // after the snapshot was taken
 	if reshapes%2 == 1 || mirror.reshapes.Load() != reshapes {
 		return nil, moved(leader.ReasonAgain, "the group's ranges are changing")
 	}
-	rng, err := state.rangeOf(q.Key)
-	if resting != nil && resting == state.find(q.Key) {
-		rng, err = resting, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	return f(&reader{rows: snap, rng: rng, mirror: mirror, state: state, leaderless: snap.Leaderless})
-}
-
-// dependsOn reports whether a command may change the rows of the question's namespace.
-func (q *question) dependsOn(raw []byte) bool {
-	c, err := decodeCommand(raw)
-	return err != nil || c.GetRun().GetNs() == q.Ns || c.GetAdopt().GetNs() == q.Ns ||
-		c.GetReshape().GetNs() == q.Ns || c.GetIngest().GetNs() == q.Ns && c.GetIngest().GetFrozenMs() != 0 || c.GetFreeze().GetNs() == q.Ns
+	return snap.Answer(func(rows raftgroup.Rows) ([]byte, error) {
+		if rows != snap {
+			return q.onUndecided(ctx, rows, state, f)
+		}
+		rng, err := state.rangeOf(q.Key)
+		if resting != nil && resting == state.find(q.Key) {
+			rng, err = resting, nil
+		}
+		if err != nil {
+			return nil, err
+		}
+		return f(&reader{rows: snap, rng: rng, mirror: mirror, state: state, leaderless: snap.Leaderless})
+	}, q.reconcile)
 }

@@ -49,6 +49,7 @@ func (s *checkedLog) StoreLogs(logs []*raft.Log) error {
 	if err := s.g.checkEntries(logs); err != nil {
 		return err
 	}
+	s.g.noteStoring(logs[0])
 	replacing := s.removedTo.Load() != 0 && !createdHere(logs[0])
 	for {
 		err := s.logStore.StoreLogs(logs)

@@ -66,6 +66,8 @@ func (c *counters) Apply(tx *Txn, at store.Time, cmd []byte) ([]byte, error) {
 	return nil, store.Errorf(store.KindInvalid, "apply", "verb %q", verb)
 }
 
+func (*counters) Fork() Applier { return &counters{} }
+
 func (c *counters) Restored(rows Rows) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -50,6 +50,7 @@ type Group struct {
 	lead    lead
 	scrub   groupScrub
 	outage  outage
+	commits commits
 
 	transfer transferGate
 
@@ -131,6 +132,9 @@ func (g *Group) open(cfg GroupConfig, app Applier) (err error) {
 		return err
 	}
 	if err := g.raiseTerm(); err != nil {
+		return err
+	}
+	if err := g.loadCommits(); err != nil {
 		return err
 	}
 	g.trans = newTransport(g.h, g)

@@ -2,8 +2,6 @@ package raftgroup
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"sync/atomic"
@@ -12,16 +10,11 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/cairn-storage/cairn/internal/retry"
-	"github.com/cairn-storage/cairn/store"
 )
 
 // Reads without a majority. With an even number of voters, half of them overlap every majority,
 // so the most advanced log in any half has every committed entry. docs/internals/quorum.md has
 // the guarantee and its proof.
-
-// maxUndecided bounds the entries that a read inspects. A restarted replica can have many more
-// unapplied, until it has compared its log with the others.
-const maxUndecided = 1024
 
 // outage is what a replica knows while its group has no leader.
 type outage struct {
@@ -29,6 +22,8 @@ type outage struct {
 	// fellows are the voters that form a read quorum with this replica and are not ahead of it.
 	// It is nil unless the last survey found that, and found no majority.
 	fellows atomic.Pointer[[]raft.ServerID]
+	// rehearsed is the last rehearsal of undecided entries, which all reads share.
+	rehearsed atomic.Pointer[rehearsal]
 }
 
 // watchOutages checks each group that has no leader, misses it, or is led by a stalled replica here.
@@ -43,8 +38,10 @@ func (h *Host) watchOutages() {
 		}
 		for _, g := range h.running() {
 			g.yieldIfStalled()
+			g.saveCommitIfIdle()
 			if _, id := g.raft.LeaderWithID(); id != "" {
 				g.outage.fellows.Store(nil)
+				g.outage.rehearsed.Store(nil)
 				if g.missesLeader() && !g.outage.succeeding.Swap(true) {
 					g.tasks.run(func() {
 						defer g.outage.succeeding.Store(false)
@@ -108,38 +105,14 @@ func (g *Group) checkOutage() *[]raft.ServerID {
 		}
 		return nil
 	}
-	if commit := certain(own, others); commit > own.Commit && g.readQuorum() == quorum {
-		err = g.appendLocally(ctx, &raft.AppendEntriesRequest{
-			Term: own.Term, PrevLogEntry: own.LastIndex, PrevLogTerm: own.LastTerm, LeaderCommitIndex: commit,
-		})
-	}
-	if err != nil {
+	if g.readQuorum() != quorum || g.advanceCommit(ctx, own, others) != nil {
 		return nil
 	}
 	return &ids
 }
 
-// certain returns the index up to which every future leader has the most advanced log of a read
-// quorum.
-//
-// That is the whole log if all members stored its last entry, of term T, in term T or T+1. A
-// leader of a later term needs the vote of a member that has the entry. A leader of T+1 either
-// needed such a vote or sent the entry itself.
-func certain(best Standing, others map[raft.ServerID]Standing) uint64 {
-	commit := best.Commit
-	whole := best.StoredIn <= best.LastTerm+1
-	for _, s := range others {
-		commit = max(commit, s.Commit)
-		whole = whole && s.Compare(best) == 0 && s.StoredIn <= best.LastTerm+1
-	}
-	if whole {
-		return best.LastIndex
-	}
-	return min(commit, best.LastIndex)
-}
-
-// Read is [Group.ReadIndex], and also works on a replica in the role [Reads]. The snapshot then
-// has every acknowledged command, either in its rows or in [Snapshot.Undecided].
+// Read is [Group.ReadIndex], and also works on a replica in the role [Reads]. The snapshot may
+// then lack acknowledged commands, so its rows must be read through [Snapshot.Answer].
 func (g *Group) Read(ctx context.Context) (*Snapshot, error) {
 	fellows := g.fellows()
 	if fellows == nil || g.raft.State() == raft.Leader {
@@ -155,7 +128,7 @@ func (g *Group) Read(ctx context.Context) (*Snapshot, error) {
 		return nil, err
 	}
 	snap.Leaderless = true
-	snap.Undecided, err = g.undecided(snap, own.LastIndex)
+	snap.undecided, err = g.undecided(snap, own)
 	// Raft takes a configuration over before it applies it, and undecided rejects one that is
 	// not applied. So the voters are now at least as new as own.
 	if err == nil && !g.covers(own, others) {
@@ -177,43 +150,4 @@ func (g *Group) covers(own Standing, others map[raft.ServerID]Standing) bool {
 		}
 	}
 	return quorum > 0 && count >= quorum
-}
-
-// undecided returns the commands of the entries that follow the snapshot, up to last.
-func (g *Group) undecided(snap *Snapshot, last uint64) (commands [][]byte, err error) {
-	pos, _, err := readPosition(snap.r, g.id)
-	if err != nil {
-		return nil, err
-	}
-	if last > pos.index+maxUndecided {
-		return nil, Undecided(g.id)
-	}
-	entries, err := g.entries(pos.index, last)
-	if err != nil {
-		return nil, Undecided(g.id)
-	}
-	for _, l := range entries {
-		if l.Type == raft.LogConfiguration || l.Type == raft.LogCommand && isRewind(l.Data) {
-			return nil, Undecided(g.id)
-		}
-		if l.Type != raft.LogCommand {
-			continue
-		}
-		_, cmds, err := decodeEntry(l.Data)
-		if err != nil {
-			return nil, err
-		}
-		for _, c := range cmds {
-			commands = append(commands, c.Data)
-		}
-	}
-	return commands, nil
-}
-
-// Undecided is the error of a read whose result depends on [Snapshot.Undecided].
-func Undecided(id GroupID) error {
-	return &store.Error{
-		Op: "read", Kind: store.KindUnavailable, Reason: store.ReasonNoQuorum, Resource: fmt.Sprintf("group %d", id),
-		Err: errors.New("the outcome of a recent write is unknown until the group has a quorum again"),
-	}
 }

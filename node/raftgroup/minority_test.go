@@ -7,7 +7,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 
 	"github.com/cairn-storage/cairn/placement"
@@ -30,19 +29,28 @@ func sixVoters(t *testing.T, f func(t *testing.T, c *cluster, nodes []*testNode)
 	})
 }
 
-// readAny reads a counter with [Group.Read], and returns the undecided commands too.
-func readAny(g *Group, key string) (value uint64, undecided int, err error) {
+// counterIn answers a query for a counter.
+func counterIn(s *Snapshot, key string) (uint64, error) {
+	query := func(rows Rows) (uint64, error) {
+		v, ok, err := rows.Get(append([]byte{0x10}, key...))
+		if !ok {
+			return 0, err
+		}
+		return binary.BigEndian.Uint64(v), nil
+	}
+	return s.Answer(query, func(a, b uint64) (uint64, bool) { return a, a == b })
+}
+
+// readAny reads a counter with [Group.Read].
+func readAny(g *Group, key string) (uint64, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 	defer cancel()
 	s, err := g.Read(ctx)
 	if err != nil {
-		return 0, 0, err
+		return 0, err
 	}
 	defer s.Close()
-	if v, ok, _ := s.Get(append([]byte{0x10}, key...)); ok {
-		value = binary.BigEndian.Uint64(v)
-	}
-	return value, len(s.Undecided), nil
+	return counterIn(s, key)
 }
 
 // awaitReads waits until each node serves a counter, and wants no read to miss a write.
@@ -50,11 +58,11 @@ func (c *cluster) awaitReads(nodes []*testNode, key string, want uint64) {
 	c.t.Helper()
 	for _, n := range nodes {
 		eventually(c.t, "a read without a majority", func() bool {
-			got, undecided, err := readAny(n.g, key)
-			if err == nil && undecided == 0 {
+			got, err := readAny(n.g, key)
+			if err == nil {
 				require.Equal(c.t, want, got)
 			}
-			return err == nil && undecided == 0
+			return err == nil
 		})
 	}
 }
@@ -101,31 +109,10 @@ func TestTwoOfSixServeNoReads(t *testing.T) {
 		c.awaitReads(nodes[3:], "a", 1)
 		c.crash(nodes[3])
 		for range 20 {
-			_, _, err := readAny(nodes[4].g, "a")
+			_, err := readAny(nodes[4].g, "a")
 			require.Error(t, err)
 			time.Sleep(c.hb / 4)
 		}
-	})
-}
-
-// The entry of a write that was never acknowledged takes effect for good once it has been read.
-func TestWhatWasReadIsNeverUndone(t *testing.T) {
-	sixVoters(t, func(t *testing.T, c *cluster, nodes []*testNode) {
-		c.add1(NewSession(1), "a")
-		c.converge()
-		for _, n := range nodes[3:] {
-			c.crash(n)
-		}
-		_, err := nodes[0].g.Propose(t.Context(), Command{Data: []byte("add a")})
-		require.Equal(t, store.KindTimeout, store.KindOf(err))
-		c.awaitReads(nodes[:3], "a", 2)
-
-		c.crash(nodes[0])
-		c.crash(nodes[1])
-		for _, n := range nodes[3:] {
-			c.start(n, nil)
-		}
-		require.EqualValues(t, 2, c.read("a"))
 	})
 }
 
@@ -163,22 +150,9 @@ func TestNoReadsPastAnUnseenChangeOfVoters(t *testing.T) {
 		for range 100 {
 			time.Sleep(c.hb / 4)
 			for _, n := range c.nodes[3:] {
-				_, _, err := readAny(n.g, "a")
+				_, err := readAny(n.g, "a")
 				require.Error(t, err)
 			}
 		}
 	})
-}
-
-func TestAnInterruptedElectionLeavesTheTailUndecided(t *testing.T) {
-	at := func(last, storedIn uint64) Standing {
-		return Standing{LastIndex: last, LastTerm: 4, StoredIn: storedIn, Commit: 7}
-	}
-	for want, others := range map[uint64][2]Standing{
-		9: {at(9, 4), at(9, 5)},
-		7: {at(9, 4), at(9, 6)}, // a leader of term 5 may lack entry 9
-		8: {at(9, 4), {LastIndex: 8, LastTerm: 4, Commit: 8}},
-	} {
-		require.Equal(t, want, certain(at(9, 4), map[raft.ServerID]Standing{"1": others[0], "2": others[1]}))
-	}
 }

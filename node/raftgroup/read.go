@@ -64,9 +64,7 @@ type Snapshot struct {
 	groupRows
 	round *readRound
 
-	// Undecided holds the commands that the rows lack although they may have been acknowledged.
-	// Only [Group.Read] sets it. Do not return rows that one of them could change.
-	Undecided [][]byte
+	undecided *rehearsal // of the entries that the rows lack; only [Group.Read] sets it
 	// Leaderless says that a read quorum vouches for the snapshot, not a leader.
 	Leaderless bool
 

@@ -39,6 +39,7 @@ const (
 const (
 	keyMuted      = "cairn.muted"      // the replica lost a tail of its log, at or below an index
 	keyInstalling = "cairn.installing" // a snapshot is being installed
+	keyCommitted  = "cairn.committed"  // the index and term of a committed entry; see commits.go
 	keyDestroying = "cairn.destroying" // the replica is being destroyed
 )
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"math"
 
 	"github.com/hashicorp/raft"
 
@@ -17,9 +18,13 @@ import (
 type Standing struct {
 	Term                uint64 // the replica's current term
 	LastIndex, LastTerm uint64
-	StoredIn            uint64 // the last entry was stored in this term or an earlier one
-	Commit              uint64 // entries up to here are known to be committed
+	// ReceivedIn says that the last entry came from another replica, in this term or an earlier
+	// one. It is [notReceived] if this replica may have led the entry's term.
+	ReceivedIn uint64
+	Commit     uint64 // entries up to here are known to be committed
 }
+
+const notReceived = math.MaxUint64
 
 // Compare orders two logs as a Raft election does. The greater one has every committed entry
 // that the other has.
@@ -38,7 +43,7 @@ func (g *Group) Standing() (Standing, error) {
 	}
 	last, storedIn := g.logs.end()
 	pos := g.fsm.pos.Load()
-	s := Standing{LastIndex: pos.index, LastTerm: pos.term, StoredIn: storedIn, Commit: max(g.raft.CommitIndex(), pos.index)}
+	s := Standing{LastIndex: pos.index, LastTerm: pos.term, ReceivedIn: storedIn, Commit: max(g.raft.CommitIndex(), pos.index, g.commits.saved)}
 	if last > pos.index {
 		var l raft.Log
 		err := g.logs.GetLog(last, &l)
@@ -46,6 +51,9 @@ func (g *Group) Standing() (Standing, error) {
 			return Standing{}, g.unavailable("the log is being rewritten")
 		}
 		s.LastIndex, s.LastTerm = l.Index, l.Term
+	}
+	if s.LastTerm <= g.commits.led.Load() {
+		s.ReceivedIn = notReceived
 	}
 	s.Term = g.stab.term.Load()
 	return s, nil
@@ -64,7 +72,7 @@ func (t *transport) serveStanding(context.Context, raft.ServerID, *decoder, *fab
 		return nil, err
 	}
 	var b []byte
-	for _, v := range []uint64{s.Term, s.LastIndex, s.LastTerm, s.StoredIn, s.Commit} {
+	for _, v := range []uint64{s.Term, s.LastIndex, s.LastTerm, s.ReceivedIn, s.Commit} {
 		b = binary.AppendUvarint(b, v)
 	}
 	return &fabric.Message{Head: b}, nil
@@ -90,7 +98,7 @@ func (g *Group) askStanding(ctx context.Context, id raft.ServerID, m *rpc.FrameM
 	}
 	defer reply.Release()
 	d := &decoder{b: reply.Head}
-	s := Standing{Term: d.uvarint(), LastIndex: d.uvarint(), LastTerm: d.uvarint(), StoredIn: d.uvarint(), Commit: d.uvarint()}
+	s := Standing{Term: d.uvarint(), LastIndex: d.uvarint(), LastTerm: d.uvarint(), ReceivedIn: d.uvarint(), Commit: d.uvarint()}
 	return s, malformed(d)
 }
 

@@ -44,7 +44,7 @@ func (g *Group) ReadWitnessed(ctx context.Context, w Witness) (*Snapshot, error)
 }
 
 // appliedAll reports whether the rows have every command of the log. If they lack one, the other
-// half of the voters may have lost this leader and be serving that command: see minority.go.
+// half of the voters may have lost this leader and have committed that command: see commits.go.
 func (g *Group) appliedAll() bool {
 	unapplied, err := g.lastCommand(g.raft.LastIndex())
 	return err == nil && unapplied == 0

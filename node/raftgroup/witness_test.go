@@ -17,6 +17,7 @@ import (
 
 	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/fabric"
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
 )
 
@@ -24,8 +25,6 @@ import (
 type counterHistory struct {
 	clock atomic.Int64 // orders events that have the same virtual time
 	reads atomic.Int64 // that have succeeded
-
-	leadersOnly bool // reads without a leader are left out
 
 	mu  sync.Mutex
 	ops []porcupine.Operation
@@ -79,13 +78,9 @@ func (h *counterHistory) read(from, at *testNode) bool {
 		return false
 	}
 	defer s.Close()
-	v, ok, err := s.Get([]byte("\x10a"))
-	if err != nil || len(s.Undecided) > 0 || s.Leaderless && h.leadersOnly {
+	value, err := counterIn(s, "a")
+	if err != nil {
 		return false
-	}
-	value := uint64(0)
-	if ok {
-		value = binary.BigEndian.Uint64(v)
 	}
 	h.record(call, 0, value)
 	h.reads.Add(1)
@@ -192,12 +187,13 @@ func TestHalfDoesNotSufficeWhileVotersChange(t *testing.T) {
 	}
 }
 
-// The other half serves a command that the leader does not know to be on four disks.
-func TestHalfDoesNotSufficeWithACommandInFlight(t *testing.T) {
+// withCommandOnTheOtherHalf has the last three of six voters commit and serve a command that the
+// leader does not know to be on four disks.
+func withCommandOnTheOtherHalf(t *testing.T, then func(s *stubborn)) {
 	withStubbornLeader(t, 6, func(t *testing.T, s *stubborn) {
-		s.net.SetFaults(func(from, to placement.NodeID, _ fabric.Method) fabric.Fault {
+		s.net.SetFaults(func(from, to placement.NodeID, m fabric.Method) fabric.Fault {
 			_, cut := s.cut.Load([2]placement.NodeID{from, to})
-			return fabric.Fault{DropRequest: cut, DropReply: from <= 3 && to > 3}
+			return fabric.Fault{DropRequest: cut, DropReply: from <= 3 && to > 3 && m != rpc.RaftBeat.Number}
 		})
 		s.history.record(s.history.clock.Add(1), 1, nil)
 		ctx, cancel := context.WithTimeout(t.Context(), s.hb/2)
@@ -206,6 +202,20 @@ func TestHalfDoesNotSufficeWithACommandInFlight(t *testing.T) {
 		require.Error(t, err)
 		other := s.split(0, 1, 2)[0]
 		eventually(t, "a read without a leader", func() bool { return s.history.read(other, other) })
+		then(s)
+	})
+}
+
+func TestHalfDoesNotSufficeWithACommandInFlight(t *testing.T) {
+	withCommandOnTheOtherHalf(t, func(*stubborn) {})
+}
+
+// The partition heals, and the leader asks a majority before it has heard that the command is committed.
+func TestAHalfThatCommitsDeposesTheLeader(t *testing.T) {
+	withCommandOnTheOtherHalf(t, func(s *stubborn) {
+		s.cut.Clear()
+		require.False(t, s.history.read(s.nodes[6], s.nodes[0]))
+		s.split(0, 1, 2)
 	})
 }
 
@@ -219,7 +229,7 @@ func TestWitnessedReadsAreLinearizableWhileVotersChange(t *testing.T) {
 			return fabric.Fault{DropRequest: cut, Delay: rand.N(2 * time.Millisecond)}
 		})
 		c.startAll()
-		h := counterHistory{leadersOnly: true} // two halves without a leader may differ in an unacknowledged write
+		var h counterHistory
 		var clients sync.WaitGroup
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()

@@ -18,6 +18,9 @@ type fsm struct {
 	feed *feed // tells watchers what changed; no command depends on it
 }
 
+// Fork implements [raftgroup.Forker].
+func (*fsm) Fork() raftgroup.Applier { return &fsm{feed: newFeed()} }
+
 // change is the view a command has: it writes rows and, if it wrote any, the
 // next epoch with them.
 type change struct {

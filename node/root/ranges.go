@@ -5,8 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/node/rpc"
@@ -59,28 +57,26 @@ func (s *Server) readRanges(ctx context.Context, _ fabric.Peer, d *pb.RangeDirec
 		return nil, err
 	}
 	defer snap.Close()
-	if slices.ContainsFunc(snap.Undecided, func(cmd []byte) bool { return changesNames(cmd) || changesRanges(cmd, d.Ns) }) {
-		return nil, raftgroup.Undecided(Group)
-	}
-	all, err := readDirectory(snap, store.NS(d.Ns))
+	return snap.Answer(func(rows raftgroup.Rows) (*pb.RangeDirectory, error) {
+		return selectRanges(rows, store.NS(d.Ns), d.Group)
+	}, sameMessage)
+}
+
+// selectRanges is [Client.Directory] on some rows.
+func selectRanges(rows raftgroup.Rows, ns store.NS, group uint32) (*pb.RangeDirectory, error) {
+	all, err := readDirectory(rows, ns)
 	if err != nil {
 		return nil, err
 	}
-	d.Version = directoryVersion(all)
+	d := &pb.RangeDirectory{Ns: uint64(ns), Group: group, Version: directoryVersion(all)}
 	if len(all) == 0 {
-		d.Deleted, err = provenDeleted(snap, store.NS(d.Ns))
+		d.Deleted, err = provenDeleted(rows, ns)
 		if err != nil {
 			return nil, err
 		}
 	}
-	d.Ranges = slices.DeleteFunc(all, func(r *pb.RangeRow) bool { return d.Group != 0 && !Concerns(r, d.Group) })
+	d.Ranges = slices.DeleteFunc(all, func(r *pb.RangeRow) bool { return group != 0 && !Concerns(r, group) })
 	return d, nil
-}
-
-// changesRanges reports whether a well-formed command may change the ranges of a namespace.
-func changesRanges(cmd []byte, ns uint64) bool {
-	var c pb.RootCommand
-	return proto.Unmarshal(cmd[1:], &c) != nil || c.GetChangeRange().GetNs() == ns || c.GetReplaceRanges().GetNs() == ns
 }
 
 // Split divides a range at a key. This and the other changes fail with [ReasonChanged] unless the

@@ -195,29 +195,28 @@ func (s *Server) readNames(ctx context.Context, _ fabric.Peer, r *pb.ReadNamesRe
 		return nil, err
 	}
 	defer snap.Close()
-	if slices.ContainsFunc(snap.Undecided, changesNames) {
-		return nil, raftgroup.Undecided(Group)
-	}
 	reply := &pb.ReadNamesReply{}
+	if r.Kind != 0 {
+		reply, err = snap.Answer(func(rows raftgroup.Rows) (*pb.ReadNamesReply, error) {
+			names, more, err := selectNames(rows, r)
+			return &pb.ReadNamesReply{Names: names, More: more}, err
+		}, sameMessage)
+	} else { // the caller will read any name from its view
+		err = snap.CheckUnchanged(colName)
+	}
+	if err != nil {
+		return nil, err
+	}
 	if v, ok, err := snap.Get(keyEpoch); err != nil {
 		return nil, err
 	} else if ok {
 		reply.Epoch = binary.BigEndian.Uint64(v)
 	}
-	if r.Kind != 0 {
-		if reply.Names, reply.More, err = selectNames(snap, r); err != nil {
-			return nil, err
-		}
-	}
 	return reply, nil
 }
 
-// changesNames reports whether a command may change the name registry.
-func changesNames(cmd []byte) bool {
-	var c pb.RootCommand
-	return len(cmd) == 0 || proto.Unmarshal(cmd[1:], &c) != nil ||
-		c.GetCreateName() != nil || c.GetUpdateName() != nil || c.GetDeleteName() != nil || c.GetCommitNames() != nil
-}
+// sameMessage is for [raftgroup.Snapshot.Answer].
+func sameMessage[M proto.Message](a, b M) (M, bool) { return a, proto.Equal(a, b) }
 
 // maxNames bounds one answer of readNames; namesBytes keeps it within what the fabric carries.
 const (
