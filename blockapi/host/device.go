@@ -48,8 +48,8 @@ func (h *Host) openFor(ctx context.Context, id catalog.VolumeID, c *Client) (Dev
 	for {
 		s, err := p.findFor(ctx, nil)
 		if err == errNoOwner {
-			var row *machine.Takeover
-			if row, err = h.rows.Volume(ctx, id.Family, id.Branch); err == nil {
+			var row *machine.Unowned
+			if row, err = h.rows.Unowned(ctx, id.Family, id.Branch); err == nil {
 				p.grow(int64(row.Volume.Size) << 30)
 				break
 			}

@@ -85,11 +85,10 @@ func (e exports) find(ctx context.Context, peer nbd.Peer, name string) (*found, 
 		e.route(peer, f, id.String()+"@"+catalog.SnapshotID{Family: id.Family, Number: f.snapshot.ID}.String(), f.snapshot.Started)
 		return f, nil
 	}
-	row, err := e.host.rows.Volume(ctx, id.Family, id.Branch)
+	v, err := e.host.rows.Settings(ctx, id.Family, id.Branch)
 	if err != nil {
 		return nil, err
 	}
-	v := &row.Volume
 	var ok bool
 	if f.attachment, ok = attached(v, host, peer.Remote); !ok {
 		return nil, &store.Error{Op: "attach volume", Kind: store.KindDenied, Reason: machine.ReasonAttachment, Resource: name, Hint: "the volume is not attached to this host; if it is attached to a named host, append that name, as in db:i-1"}

@@ -66,6 +66,8 @@ const (
 	queryFamily     opcode = 137
 	querySegments   opcode = 138
 	queryToken      opcode = 139
+	queryUnowned    opcode = 140
+	queryUnownedMap opcode = 141
 )
 
 // commands are all commands by their number. Frees marks those that run while the metadata
@@ -136,5 +138,7 @@ var queries = wire.Table[opcode, query]{
 		queryFamily:     {Name: "read family", Make: func() query { return &askFamily{} }},
 		querySegments:   {Name: "list segments", Make: func() query { return &askSegments{} }},
 		queryToken:      {Name: "read token", Make: func() query { return &askToken{} }},
+		queryUnowned:    {Name: "read unowned volume", Make: func() query { return &askUnowned{} }},
+		queryUnownedMap: {Name: "read unowned page map", Make: func() query { return &askMap{} }},
 	},
 }

@@ -106,7 +106,7 @@ var samples = map[opcode]wirer{
 	queryTakeover: &askTakeover{1}, queryMap: &askMap{Target{1, 2}, 3, 4}, queryBlocks: &askBlocks{Target{1, 0}, Target{0, 2}, 3, 4},
 	querySparse:     &askSparse{testRef(1).Blob, 40, 5},
 	queryFragmented: &askFragmented{1, 2}, queryFamily: &askFamily{}, querySegments: &askSegments{1},
-	queryToken: &askToken{tokenHash{1, 2}},
+	queryToken: &askToken{tokenHash{1, 2}}, queryUnowned: &askUnowned{1}, queryUnownedMap: &askMap{Target{1, 0}, 3, 4},
 }
 
 func messageFormats(t require.TestingT) []wiretest.Format {

@@ -23,13 +23,14 @@ const rowsAhead = 16
 // the moment in which its layer goes. Compaction moves pages behind the owner's
 // back; then a read finds a blob gone and reads the row again.
 type image struct {
-	blobs  store.Blobs
-	pages  crypt.Pages // of the blobs
-	rows   *machine.Client
-	family store.NS
-	target machine.Target
-	cache  *Cache
-	id     uint64 // of its rows in the cache
+	blobs   store.Blobs
+	pages   crypt.Pages // of the blobs
+	rows    *machine.Client
+	pageMap func(context.Context, store.NS, machine.Target, uint32, int) (*machine.PageMap, error) // of rows
+	family  store.NS
+	target  machine.Target
+	cache   *Cache
+	id      uint64 // of its rows in the cache
 
 	ahead ahead
 	scan  *scanner
@@ -71,8 +72,9 @@ type fetch struct {
 }
 
 func newImage(cfg *Config, family store.NS, t machine.Target) image {
+	rows := machine.NewClient(cfg.Store)
 	return image{
-		blobs: cfg.Store, rows: machine.NewClient(cfg.Store), family: family, target: t,
+		blobs: cfg.Store, rows: rows, pageMap: rows.PageMap, family: family, target: t,
 		cache: cfg.Cache, id: cfg.Cache.ids.Add(1),
 		scan: &scanner{Blobs: cfg.Store, memory: cfg.Cache.scans},
 	}
@@ -111,8 +113,13 @@ func (m *image) fetch(ctx context.Context, number uint32) error {
 	m.mu.Unlock()
 
 	var p *machine.PageMap
+	alone := false
 	err := patiently(ctx, func() (err error) {
-		p, err = m.rows.PageMap(ctx, m.family, m.target, f.from, rowsAhead)
+		p, err = m.pageMap(ctx, m.family, m.target, f.from, rowsAhead)
+		alone = store.NoQuorum(err) // an undecided command may change a neighbour only
+		if alone {
+			p, err = m.pageMap(ctx, m.family, m.target, number, 1)
+		}
 		return err
 	})
 	m.mu.Lock()
@@ -128,6 +135,10 @@ func (m *image) fetch(ctx context.Context, number uint32) error {
 	}
 	for _, x := range append(p.Chunks, f.flushed...) {
 		got[x.Chunk-f.from] = got[x.Chunk-f.from].with(x.Runs)
+	}
+	if alone {
+		m.keepRow(number, got[number-f.from])
+		return nil
 	}
 	// The one that is wanted comes last: a full cache drops newcomers first.
 	for i := range got {

@@ -72,7 +72,7 @@ func (v *Volume) Read(ctx context.Context, p []byte, off int64, holes *nbd.Holes
 	if err != nil || newest == 0 {
 		return err
 	}
-	return v.log.Wait(ctx, newest, false)
+	return v.log.AwaitSpread(ctx, newest)
 }
 
 // read fills p with the bytes at off, but for holes. If below is set, it passes over

@@ -14,7 +14,7 @@ import (
 func (v *Volume) recover(ctx context.Context, t *machine.Takeover) (gap bool, err error) {
 	cfg := &wal.Config{
 		Journals: v.cfg.Journals, Rows: v.rows, Family: v.family, Branch: v.branch, Epoch: v.epoch, Key: v.pages.Key,
-		Urge: v.urge, Lost: v.lose,
+		Urge: v.urge, Lost: v.lose, Spread: v.wakeMarker,
 	}
 	r, err := wal.Recover(ctx, cfg, t)
 	if err != nil {
@@ -93,6 +93,9 @@ func (v *Volume) insertLocked(r *wal.Record) {
 	}
 	for ; r != nil; r = r.Next {
 		top.Insert(r)
+		if r.Len > 0 {
+			v.flush.changed = r.LSN
+		}
 		top.bytes += r.Replay()
 		v.lag.add(r.Replay())
 		if r.Placed.Len > 0 {

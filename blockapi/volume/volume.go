@@ -37,6 +37,7 @@ type Volume struct {
 		wanted  machine.LSN   // somebody waits for it
 		hold    machine.LSN   // no flush goes beyond it; 0: it may
 		moved   chan struct{} // closed and replaced when done moves
+		changed machine.LSN   // the last record with contents
 		written time.Time     // the last write
 		asleep  bool          // the flusher wants to hear of the next write
 		closing bool          // no more writes
@@ -58,6 +59,7 @@ type Volume struct {
 	space   admission
 	wake    chan struct{} // the flusher
 	stalled chan struct{} // the renewer: the journal may be out of reach
+	spread  chan struct{} // the marker: more records are spread
 	urgent  atomic.Bool   // it is to begin at once
 	point   sync.Mutex    // one snapshot or clone at a time
 }
@@ -89,6 +91,7 @@ func Open(ctx context.Context, cfg Config, family store.NS, b machine.Branch, fo
 	v.tasks.Go(v.flusher)
 	v.tasks.Go(v.renewer)
 	v.tasks.Go(v.compactor)
+	v.tasks.Go(v.marker)
 	if gap {
 		if err := v.flushTo(ctx, v.log.Last()); err != nil {
 			v.abandon()
@@ -110,6 +113,7 @@ func newVolume(cfg Config, family store.NS, b machine.Branch) *Volume {
 	v.space.retained = newMemo[int64]()
 	v.ctx, v.cancel = context.WithCancel(context.Background())
 	v.stalled = make(chan struct{}, 1)
+	v.spread = make(chan struct{}, 1)
 	return v
 }
 

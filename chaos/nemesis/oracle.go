@@ -207,10 +207,6 @@ func (f *Fault) requirePromised(ctx context.Context, p *promise.Promise, covered
 	left = covered.Busy
 	err = insist("objects of the S3 workload cannot be read", func(ctx context.Context, g workload.Gateway) (err error) {
 		left, err = g.VerifyObjects(ctx, left)
-		if !p.Writes && workload.IsNoQuorum(err) {
-			f.Say("a write in flight blocks the reads of the S3 workload's bucket: %v", err)
-			return nil
-		}
 		return err
 	})
 	if err != nil {

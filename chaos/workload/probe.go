@@ -160,12 +160,6 @@ func IsNoSpace(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || ok && strings.Contains(api.ErrorMessage(), "out of space")
 }
 
-// IsNoQuorum reports whether err is how S3 says that a Raft group has no majority.
-func IsNoQuorum(err error) bool {
-	api, ok := errors.AsType[smithy.APIError](err)
-	return ok && strings.Contains(api.ErrorMessage(), "quorum")
-}
-
 // IsOverQuota reports whether err is how S3 or a mount says that a quota is used up.
 func IsOverQuota(err error) bool {
 	return errors.Is(err, syscall.EDQUOT) || hasCode(err, "QuotaExceeded")

@@ -24,8 +24,8 @@
 //
 // # What lies where
 //
-// raftlog/ is the Raft log of all groups, with Raft's term and vote and the marks
-// of the protocols below beside the entries: see node/raftlog. It is written and
+// raftlog/ is the Raft log of all groups, with Raft's term and vote, a commit index
+// (commits.go) and the marks of the protocols below beside the entries: see node/raftlog. It is written and
 // synced before anything is acknowledged. Among its files is LIFE, which says whose
 // log it is.
 //

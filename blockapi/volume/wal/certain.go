@@ -37,29 +37,37 @@ func (l *Log) Certain(ctx context.Context, lsn machine.LSN) error {
 	return l.mu.certifying.wait(ctx, w)
 }
 
-// certifyLocked finds out how far the log is certain, and answers those who wait.
+// certifyLocked finds out how far the log is spread and certain, and answers those who wait.
 func (l *Log) certifyLocked() {
-	certain := max(l.mu.certain, l.mu.flushed)
-	for _, s := range l.mu.segments {
-		if s.end <= certain || s.end < machine.LSN(s.Start) {
-			continue
-		}
-		reached := s.end
-		for _, r := range s.replicas {
-			if !s.sealed {
-				reached = min(reached, r.synced)
-			}
-		}
-		certain = max(certain, reached)
-		if certain < s.end {
-			break
-		}
-	}
+	l.spreadLocked()
+	certain := l.onAllLocked(l.mu.certain, (*replica).onDisk)
 	if certain > l.mu.certain {
 		l.mu.certain, l.mu.certified = certain, time.Now()
 	}
 	l.mu.certifying.wake(certain, nil)
 	l.syncLocked() // the next waiters may need holders that are idle
+}
+
+// onAllLocked returns the LSN up to which each record is on all holders of its segment, by what
+// they say, or sealed, or flushed. known is an earlier result.
+func (l *Log) onAllLocked(known machine.LSN, has func(*replica) machine.LSN) machine.LSN {
+	known = max(known, l.mu.flushed)
+	for _, s := range l.mu.segments {
+		if s.end <= known || s.end < machine.LSN(s.Start) {
+			continue
+		}
+		reached := s.end
+		for _, r := range s.replicas {
+			if !s.sealed {
+				reached = min(reached, has(r))
+			}
+		}
+		known = max(known, reached)
+		if known < s.end {
+			break
+		}
+	}
+	return known
 }
 
 // leaveFailedLocked gets the present segment sealed if a holder that has failed or is slow keeps

@@ -12,9 +12,9 @@ import (
 
 // peek returns the first byte of each record that is found without changing the rows.
 func (e *env) peek() (got []byte, err error) {
-	t, err := e.client.Volume(ctx, e.ns, e.branch)
+	t, err := e.client.Unowned(ctx, e.ns, e.branch)
 	require.NoError(e.t, err)
-	r, err := Peek(within(time.Minute), &Config{Journals: e.journals, Family: e.ns, Branch: e.branch, Epoch: t.Volume.Epoch + 1}, t)
+	r, _, err := Peek(within(time.Minute), &Config{Journals: e.journals, Family: e.ns, Branch: e.branch, Epoch: t.Volume.Epoch + 1}, t)
 	if err != nil {
 		return nil, err
 	}

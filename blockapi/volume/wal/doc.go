@@ -11,6 +11,7 @@
 //     records before it. What is flushed into rows counts as both.
 //   - [Log.Certain] also waits until any one holder can vouch for the record, which is what
 //     [Peek] finds without changing the rows.
+//   - [Log.AwaitSpread] waits until every [Peek] will find the record. No read may return it earlier.
 //   - After the death of an owner, [Recover] finds every acknowledged record, whichever
 //     holder died with it; after a loss of power everywhere, every durable one. What it
 //     has found, the next recovery finds too.

@@ -24,6 +24,8 @@ type Config struct {
 	Urge func()
 	// Lost is told once that another owner has the volume. It must not block.
 	Lost func(error)
+	// Spread, if set, is told when [Log.Spread] has grown. It must not block.
+	Spread func()
 }
 
 func (c *Config) log() store.Log { return store.Log{NS: c.Family, Num: uint32(c.Branch)} }
@@ -52,6 +54,7 @@ type Log struct {
 		syncing waiters
 		early   earlySync
 
+		spread     machine.LSN // see spread.go
 		certain    machine.LSN // see certain.go
 		certified  time.Time   // when certain moved, or somebody began to wait for it
 		certifying waiters
@@ -74,7 +77,7 @@ func Open(cfg Config, r *Recovered) *Log {
 	l.mu.holders = make(map[uint32]*holder)
 	l.mu.owed = make(map[uint32]uint32)
 	l.mu.last, l.mu.acked, l.mu.durable, l.mu.flushed = r.End, r.End, r.durable, r.flushed
-	l.mu.number, l.mu.certain = r.number, r.End
+	l.mu.number, l.mu.certain, l.mu.spread = r.number, r.End, r.End
 	for _, s := range r.segments {
 		l.mu.segments = append(l.mu.segments, &segment{Segment: cfg.segment(s.Number, 0), end: s.End, sealed: true, holders: s.Holders})
 	}

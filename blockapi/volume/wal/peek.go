@@ -13,22 +13,26 @@ import (
 //
 // cfg.Epoch must be the one after the owner's. The holders then refuse the owner, which can make no
 // further record certain: that takes all holders of a segment, or a change of the rows.
-func Peek(ctx context.Context, cfg *Config, t *machine.Takeover) (*Recovered, error) {
+//
+// spread is the LSN up to which the rows and the holders show the records to be spread. Marks among
+// the records may show more.
+func Peek(ctx context.Context, cfg *Config, u *machine.Unowned) (_ *Recovered, spread machine.LSN, _ error) {
+	t := &u.Takeover
 	r := &Recovered{cfg: cfg, flushed: t.Volume.Flushed, sealed: t.Volume.Sealed, segments: t.Segments}
 	s := newSurvey(cfg, t)
 	s.peeking = true
 	if slices.ContainsFunc(s.segments, cfg.restored) {
-		return nil, store.Errorf(store.KindUnavailable, "read journal", "%v has not been opened since the restore", cfg.Branch)
+		return nil, 0, store.Errorf(store.KindUnavailable, "read journal", "%v has not been opened since the restore", cfg.Branch)
 	}
 	if err := s.run(ctx); err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	r.End = r.plan(s)
-	if r.End < t.Volume.Sealed {
-		return nil, store.Errorf(store.KindUnavailable, "read journal", "the journal replicas of %v that respond lack flushed writes", cfg.Branch)
+	if r.End < u.End {
+		return nil, 0, store.Errorf(store.KindUnavailable, "read journal", "the journal replicas of %v that respond lack flushed writes", cfg.Branch)
 	}
 	r.Lost = r.End
-	return r, nil
+	return r, r.spread(), nil
 }
 
 // showsCertain reports whether the answers have the certain records of a segment.

@@ -26,6 +26,7 @@ type Recovered struct {
 	number   uint32            // of the last segment
 	segments []machine.Segment // all of them, sealed
 	parts    []part
+	marked   machine.LSN // by the records that were replayed
 }
 
 // part is a run of records that a segment has.
@@ -217,6 +218,7 @@ func (r *Recovered) Replay(ctx context.Context, freed func(int64), f func(*Recor
 			for i := range rs.Records {
 				x, err := r.cfg.decodeRecord(&rs.Records[i], freed)
 				if err == nil {
+					r.marked = max(r.marked, x.marks())
 					err = f(x)
 				}
 				if err != nil {
