@@ -30,6 +30,7 @@ func readWithoutQuorum(t *testing.T, w *world, id catalog.VolumeID, p [2]*proces
 	d, err := p[1].openFor(t.Context(), id, &Client{})
 	require.NoError(t, err)
 	require.NoError(t, d.Flush(t.Context()))
+	time.Sleep(5 * time.Millisecond) // the replicas learn that all of them have the write
 	holders = holdersOf(t, w, id)
 	w.readOnly.Store(true)
 	p[0].kill()

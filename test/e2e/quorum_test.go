@@ -65,9 +65,9 @@ func readerIn(dir string) func(string) ([]byte, error) {
 	return func(name string) ([]byte, error) { return os.ReadFile(filepath.Join(dir, name)) }
 }
 
-// A zone and one more node are destroyed under load. Everything can be read, the cluster is
-// recovered and takes writes, and three empty nodes make it healthy again. With -long it tries
-// all 12 combinations.
+// A zone and one more node are destroyed under load. All but the writes in flight can be read,
+// the cluster is recovered and takes writes, and three empty nodes make it healthy again. With
+// -long it tries all 12 combinations.
 func TestZoneAndNodeAreLost(t *testing.T) {
 	needFUSE(t)
 	for _, zone := range []string{"a", "b", "c"} {
@@ -111,6 +111,7 @@ func loseAndRecover(t *testing.T, lost []string) {
 	})
 	require.Eventually(t, func() bool { return min(objects.acknowledged.Load(), files.acknowledged.Load()) > 20 }, time.Minute, 10*time.Millisecond)
 	require.NoError(t, kept.Write(page, 0, true))
+	blocks.lostQuorum = time.Now()
 	var kills sync.WaitGroup
 	for _, name := range lost {
 		kills.Go(c.Node(name).Kill)
@@ -151,6 +152,7 @@ func loseAndRecover(t *testing.T, lost []string) {
 	require.Contains(t, string(out), "Nothing was changed")
 	_, err = at.Cairn(t.Context(), "recover", "--lost", strings.Join(lost, ","), "--yes")
 	require.NoError(t, err)
+	blocks.lostQuorum = time.Time{}
 	fileWriter.Wait()
 	writeAgain(t, newSDK(t, c, at.Name), dir, addresses)
 	readBack()

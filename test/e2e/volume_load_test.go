@@ -35,6 +35,10 @@ type volumeLoad struct {
 	writers []*diskWriter
 	acks    *acks
 
+	// lostQuorum, unless zero, is when the volume lost its quorum. Reads of the blocks that were
+	// being written then would wait, so readAll leaves them out.
+	lostQuorum time.Time
+
 	// still is held for writing while nothing may be in flight.
 	still sync.RWMutex
 
@@ -52,6 +56,8 @@ type diskWriter struct {
 	// unsynced is, by block, what a flush has not covered: the value that the last
 	// one covered, and everything that was sent since, answered or not.
 	unsynced map[int][]uint64
+	// answered is, by block, when its last change was acknowledged; the zero time if it was not.
+	answered map[int]time.Time
 }
 
 func newVolumeLoad(ctx context.Context, volume string, addresses []string, seed uint64) *volumeLoad {
@@ -60,6 +66,7 @@ func newVolumeLoad(ctx context.Context, volume string, addresses []string, seed 
 		w := &diskWriter{
 			load: l, id: i, disk: workload.NewDisk(ctx, volume, i, addresses),
 			rng: rand.New(rand.NewPCG(seed, uint64(i))), want: map[int]uint64{}, unsynced: map[int][]uint64{},
+			answered: map[int]time.Time{},
 		}
 		for b := range volumeBlocks {
 			if blockOwner(b) == i {
@@ -178,12 +185,14 @@ func (w *diskWriter) send(block, n int, stamp uint64) {
 			w.unsynced[b] = []uint64{w.want[b]}
 		}
 		w.unsynced[b] = append(w.unsynced[b], stamp)
+		w.answered[b] = time.Time{}
 	}
 }
 
 func (w *diskWriter) set(block, n int, stamp uint64) {
 	for i := range n {
 		w.want[block+i] = stamp
+		w.answered[block+i] = time.Now()
 	}
 }
 
@@ -264,7 +273,7 @@ func (l *volumeLoad) readAll(t *testing.T, export string, addresses []string, ch
 				if blockOwner(b) != i {
 					continue
 				}
-				if err := readBlocks(d, b, readLength(b), check); err != nil {
+				if err := l.readDecided(d, b, b+readLength(b), check); err != nil {
 					t.Errorf("%s: %v", export, err)
 					return
 				}
@@ -272,6 +281,30 @@ func (l *volumeLoad) readAll(t *testing.T, export string, addresses []string, ch
 		})
 	}
 	wg.Wait()
+}
+
+// readDecided reads the blocks from first to before end, except the undecided ones.
+func (l *volumeLoad) readDecided(d *workload.Disk, first, end int, check func(block int, got []byte) error) error {
+	for b := first; b <= end; b++ {
+		if b < end && !l.undecided(b) {
+			continue
+		}
+		if b > first {
+			err := readBlocks(d, first, b-first, check)
+			if err != nil {
+				return err
+			}
+		}
+		first = b + 1
+	}
+	return nil
+}
+
+// undecided reports whether a block was being written when the quorum was lost.
+func (l *volumeLoad) undecided(block int) bool {
+	const markTime = 100 * time.Millisecond // until the journal replicas know of each other, on a busy host
+	at, written := l.writers[blockOwner(block)].answered[block]
+	return written && !l.lostQuorum.IsZero() && (at.IsZero() || at.After(l.lostQuorum.Add(-markTime)))
 }
 
 // readLength returns how many blocks readAll requests at a block. It reads every sixteenth run of
