@@ -23,6 +23,7 @@
 //
 //	nemesis     the faults
 //	promise     turns what status promises into a loss of nodes; the simulation uses it too
+//	experience  compares status and readiness with what clients experience
 //	workload    the S3, NBD and FUSE clients
 //	contention  checks mounts with processes that compete for locks, logs and names
 //	history     records operations and checks that they are linearizable

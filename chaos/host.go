@@ -25,6 +25,7 @@ func probe(ctx context.Context, o Options) (l lacks, err error) {
 		const why = "needs root, namespaces and iproute2"
 		return lacks{map[nemesis.Need]string{
 			nemesis.Disks: why, nemesis.Network: why, nemesis.Throttle: why, nemesis.Mounts: why, nemesis.MountNetwork: why,
+			nemesis.Filter: why,
 		}, why}, nil
 	}
 	if err := sandbox.Furnish(o.Dir, o.Binary, o.PreviousBinary); err != nil {
@@ -47,6 +48,7 @@ func probe(ctx context.Context, o Options) (l lacks, err error) {
 			"nsenter ip link add type veth; ip rule add dport 1 blackhole; echo 1 >/proc/sys/net/ipv4/ip_forward"),
 	}
 	l.needs[nemesis.Mounts], l.needs[nemesis.MountNetwork] = l.fuse, cmp.Or(l.fuse, l.needs[nemesis.Network])
+	l.needs[nemesis.Filter] = cmp.Or(l.needs[nemesis.Network], try("nftables", "nft 'add table ip t; add chain ip t c; add rule ip t c meta length gt 1 drop'"))
 	if !nemesis.CanThrottle() {
 		l.needs[nemesis.Throttle] = "needs the blkio controller of cgroup v1"
 	}

@@ -85,7 +85,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	onlyUpgrades := len(r.Nemeses) == 1 && r.Nemeses[0].Needs == nemesis.Previous
 	r.cluster, err = testproc.Start(ctx, testproc.Options{
 		Binary: o.Binary, Dir: o.Dir, Power: host.has(nemesis.Disks) && !onlyUpgrades, Network: host.needs[nemesis.Network] == "",
-		Clock: true, Previous: previous,
+		Clock: true, JumboFrames: true, Previous: previous,
 		Settings: []string{"down_out: " + nemesis.DownOut.String()},
 	})
 	if err != nil {
@@ -211,6 +211,7 @@ func (r *run) connect(ctx context.Context) error {
 	}
 	blocks, err := workload.Blocks(ctx, r.cluster, r.log)
 	r.workloads = append(r.workloads, objects, blocks, &r.nfs.Workload)
+	r.clients.Mobile = []*workload.Workload{blocks, &r.nfs.Workload}
 	if err != nil || !r.host.has(nemesis.Mounts) {
 		return err
 	}

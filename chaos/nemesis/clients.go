@@ -18,6 +18,8 @@ const Resource = "chaos"
 // Clients are what nemeses use of the clients of a run.
 type Clients struct {
 	Probe *workload.Probe
+	// Mobile are the workloads whose clients move to another node when theirs closes the connection.
+	Mobile []*workload.Workload
 	// Oracle is nil unless a nemesis of the run checks promises.
 	Oracle *Oracle
 	// Mounts is empty and SmallFiles nil on a host without FUSE.

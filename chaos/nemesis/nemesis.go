@@ -27,6 +27,7 @@ const (
 	Throttle                     // Disks, and see CanThrottle
 	Mounts                       // FUSE
 	MountNetwork                 // Mounts and Network
+	Filter                       // Network and nftables
 	Previous                     // testproc.Options.Previous; such a nemesis comes first, and only once
 )
 
@@ -55,6 +56,11 @@ var all = []Nemesis{
 	{Name: "slow-disk", Needs: Throttle, Inject: (*Fault).slowDisk},
 	{Name: "cut", Needs: Network, Inject: (*Fault).cut},
 	{Name: "one-way-cut", Needs: Network, Inject: (*Fault).oneWayCut},
+	{Name: "link-cut", Needs: Network, Inject: (*Fault).linkCut},
+	{Name: "one-way-link-cut", Needs: Network, Inject: (*Fault).oneWayLinkCut},
+	{Name: "packet-size", Needs: Filter, Inject: (*Fault).packetSize},
+	{Name: "link-packet-size", Needs: Filter, Inject: (*Fault).linkPacketSize},
+	{Name: "leader-rot", Inject: (*Fault).leaderRot},
 	{Name: "zone-loss", Inject: (*Fault).zoneLoss},
 	{Name: "zone-plus-one", Inject: (*Fault).zonePlusOne},
 	{Name: "wipe", Inject: (*Fault).wipe},

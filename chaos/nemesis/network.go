@@ -9,6 +9,10 @@ import (
 
 func (f *Fault) cut(ctx context.Context) error {
 	a, b := f.sides()
+	err := f.watchLongHold(ctx)
+	if err != nil {
+		return err
+	}
 	return f.partition(ctx, a, b)
 }
 
@@ -21,6 +25,10 @@ func (f *Fault) partition(ctx context.Context, a, b nodes) error {
 
 func (f *Fault) oneWayCut(ctx context.Context) error {
 	from, to := f.sides()
+	err := f.watchLongHold(ctx)
+	if err != nil {
+		return err
+	}
 	f.Say("%v cannot call %v for %v", from, to, f.Hold)
 	return severed(from, to, func() error { return f.hold(ctx) })
 }

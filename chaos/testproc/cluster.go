@@ -33,6 +33,8 @@ type Options struct {
 	Network bool
 	// TunedTCP gives those namespaces the TCP settings that the manual recommends, whatever the host has.
 	TunedTCP bool
+	// JumboFrames gives those namespaces an MTU of 9000 bytes; see [Node.DropLargePackets].
+	JumboFrames bool
 	// Clock lets [Cluster.SetClockAhead] and [Node.SetClockAhead] move the clocks of the nodes.
 	Clock bool
 }

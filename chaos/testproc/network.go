@@ -53,6 +53,10 @@ func (l link) dial(ctx context.Context, network, address string) (conn net.Conn,
 const tuneTCP = `
 nsenter --net="$0" sh -ec "ip route change default via $1.1 congctl cubic; echo 0 >/proc/sys/net/ipv4/tcp_slow_start_after_idle"`
 
+const jumboFrames = `
+ip link set "to-$2" mtu 9000
+nsenter --net="$0" ip link set eth0 mtu 9000`
+
 // plugIn returns the link of the node or mount at dir. With Options.Network that is a network
 // namespace with a subnet, whose router is our namespace; it is made at the first call.
 func (c *Cluster) plugIn(dir string) (link, error) {
@@ -77,6 +81,9 @@ nsenter --net="$0" sh -ec "ip address add $1.2/24 dev eth0; ip link set eth0 up;
 		return l, err
 	}
 	c.links[dir] = l
+	if c.opts.JumboFrames {
+		script += jumboFrames
+	}
 	if c.opts.TunedTCP {
 		script += tuneTCP
 	}

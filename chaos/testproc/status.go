@@ -16,6 +16,7 @@ import (
 type Status struct {
 	Verdict    string `json:"verdict"`
 	Summary    string `json:"summary"`
+	Headline   string `json:"headline"`
 	Conditions []struct {
 		Name, Severity, What string
 		Affected             []string

@@ -36,9 +36,9 @@ survive.
 The run does not touch other clusters or the host's network and mounts. Faults that
 the host cannot inject (some need root) are skipped and reported.
 
-The exit code is 1 if data was lost or wrong, "cairn status" hid a fault, a
-promise was broken, the cluster did not heal, or orphaned shards were not
-collected.`,
+The exit code is 1 if data was lost or wrong, "cairn status" or a readiness check
+hid a fault, clients were not served although a majority worked, a promise was
+broken, the cluster did not heal, or orphaned shards were not collected.`,
 		Example: "  cairn chaos /var/tmp/chaos\n  cairn chaos /var/tmp/long --duration 1h --seed 7 --nemeses power-loss,cut",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) (err error) {
