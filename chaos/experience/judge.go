@@ -111,7 +111,7 @@ func (r *Record) failing(call Span, d time.Duration, chosen func(Stream) bool) e
 	for _, s := range streams {
 		for _, o := range r.streams[s].outages {
 			if o.Began <= call.Began-d && o.Ended >= call.Ended && chosen(s) {
-				return fmt.Errorf("%v into the fault, each %v has failed for %v; the last error is: %.300v",
+				return fmt.Errorf("%v into the fault, each %v has failed for %v; the last error is: %w",
 					call.Began.Round(time.Second), s, (call.Began - o.Began).Round(time.Second), o.last)
 			}
 		}

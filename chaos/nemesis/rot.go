@@ -16,7 +16,7 @@ import (
 
 // neighbours is how many objects lie on each side of a sentinel. They keep the rows that others
 // read out of its block, which would otherwise be in the node's cache.
-const neighbours = 16
+const neighbours = 8
 
 // leaderRot damages the rows of the objects that a watch reads, in the tables of a running leader.
 func (f *Fault) leaderRot(ctx context.Context) error {
@@ -24,7 +24,7 @@ func (f *Fault) leaderRot(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	objects, err := w.surroundSentinels(ctx)
+	err = w.surroundSentinels(ctx)
 	if err != nil {
 		return err
 	}
@@ -32,12 +32,12 @@ func (f *Fault) leaderRot(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	flipped, err := rotTables(f.metaDir(), objects)
+	flipped, err := rotTables(f.metaDir(), []byte(w.prefix))
 	if err != nil {
 		return err
 	}
 	if flipped == 0 {
-		return fmt.Errorf("the tables in %s have none of the %d objects that were just written", f.metaDir(), len(objects))
+		return fmt.Errorf("the tables in %s have none of the keys under %s that were just written", f.metaDir(), w.prefix)
 	}
 	f.Say("%d bits in the tables of the leader %s, watched for %v", flipped, f.Victim.Name, f.watchTime())
 	err = w.run(ctx, f.watchTime())
@@ -47,26 +47,24 @@ func (f *Fault) leaderRot(ctx context.Context) error {
 	return f.scrub(ctx)
 }
 
-// surroundSentinels writes the neighbours, and returns them with the sentinels.
-func (w *watch) surroundSentinels(ctx context.Context) (all []workload.Object, err error) {
+// surroundSentinels writes the neighbours of the small sentinels.
+func (w *watch) surroundSentinels(ctx context.Context) error {
 	for _, s := range w.sentinels {
-		if s.Size == workload.SampleSize { // its bytes are not in the tables
+		if s.Size == workload.SampleSize { // it shares a bucket with a small one
 			continue
 		}
-		all = append(all, s.Object)
 		for i := range neighbours {
 			before, after := fmt.Sprint(s.Key[:len(s.Key)-1], i), fmt.Sprint(s.Key, i)
 			for _, key := range []string{before, after} {
 				o := workload.SmallObject(s.Bucket, key)
 				err := eventually(ctx, "write an object", func(ctx context.Context) error { return w.gateways[0].Put(ctx, o) })
 				if err != nil {
-					return nil, err
+					return err
 				}
-				all = append(all, o)
 			}
 		}
 	}
-	return all, nil
+	return nil
 }
 
 // targetRestartedLeader restarts leaders until a node that was restarted leads a metadata group, and
@@ -97,16 +95,13 @@ func (f *Fault) targetRestartedLeader(ctx context.Context) error {
 	}
 }
 
-// rotTables flips a bit wherever the Pebble tables under dir have the bytes of one of the objects.
-func rotTables(dir string, objects []workload.Object) (flipped int, err error) {
-	var needles [][]byte
-	for _, o := range objects {
-		needles = append(needles, o.Bytes()[o.Size/2:][:32]) // random bytes, which compression leaves as they are
-	}
+// rotTables flips a bit wherever the Pebble tables under dir have the prefix of some keys. It is
+// random, so even a compressed block with such a key has it once.
+func rotTables(dir string, prefix []byte) (flipped int, err error) {
 	err = filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
-		if err == nil && slices.Contains([]string{".sst", ".blob"}, filepath.Ext(path)) {
+		if err == nil && filepath.Ext(path) == ".sst" {
 			var n int
-			n, err = rotFile(path, needles)
+			n, err = rotFile(path, prefix)
 			flipped += n
 		}
 		if errors.Is(err, fs.ErrNotExist) { // a compaction has replaced it
@@ -117,7 +112,7 @@ func rotTables(dir string, objects []workload.Object) (flipped int, err error) {
 	return flipped, err
 }
 
-func rotFile(path string, needles [][]byte) (flipped int, err error) {
+func rotFile(path string, prefix []byte) (flipped int, err error) {
 	content, err := os.ReadFile(path)
 	if err != nil {
 		return 0, err
@@ -127,12 +122,9 @@ func rotFile(path string, needles [][]byte) (flipped int, err error) {
 		return 0, err
 	}
 	defer file.Close()
-	for _, needle := range needles {
-		at := bytes.Index(content, needle)
-		if at < 0 {
-			continue
-		}
-		_, err := file.WriteAt([]byte{content[at] ^ 1}, int64(at))
+	for at := bytes.Index(content, prefix); at >= 0; at = bytes.Index(content, prefix) {
+		content[at] ^= 1
+		_, err := file.WriteAt(content[at:at+1], int64(at))
 		if err != nil {
 			return flipped, err
 		}

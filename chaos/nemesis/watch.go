@@ -29,6 +29,7 @@ type watch struct {
 	fault     *Fault
 	gateways  []workload.Gateway
 	sentinels []workload.Sentinel
+	prefix    string // of their keys
 
 	began  time.Time
 	record experience.Record
@@ -59,9 +60,9 @@ func (f *Fault) prepareWatch(ctx context.Context) (*watch, error) {
 	if err != nil {
 		return nil, err
 	}
-	w, prefix := &watch{fault: f, gateways: gateways}, f.sampleName()+"/"
+	w := &watch{fault: f, gateways: gateways, prefix: f.sampleName()}
 	return w, eventually(ctx, "write the objects to watch", func(ctx context.Context) (err error) {
-		w.sentinels, err = gateways[0].WriteSentinels(ctx, groups, prefix)
+		w.sentinels, err = gateways[0].WriteSentinels(ctx, groups, w.prefix+"/")
 		return err
 	})
 }

@@ -18,9 +18,6 @@ type Sentinel struct {
 	Kind string // such as "a small object in group 1"
 }
 
-// Bytes returns the content of an object.
-func (o Object) Bytes() []byte { return content(o, o.Value) }
-
 // SmallObject returns a new object that is stored in the metadata.
 func SmallObject(bucket, key string) Object {
 	return Object{Bucket: bucket, Key: key, Value: history.Value(1 + rand.Uint32()>>1), Size: inlineSize}
