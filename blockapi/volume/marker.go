@@ -8,30 +8,39 @@ import (
 	"github.com/cairn-storage/cairn/internal/retry"
 )
 
-// markDelay is how long a mark waits for more writes to cover, and then for a write to be sent
-// with. Without a mark, an [Unowned] reader rejects the bytes of a write; it never returns wrong ones.
-const markDelay = 2 * time.Millisecond
+// Marks tell the journal replicas which writes are on all of them. Without a mark, an [Unowned]
+// reader rejects the bytes of a write; it never returns wrong ones. A mark usually travels with the
+// next write, because that write would have to wait for a call with the mark alone.
 
-// marker tells the journal replicas which writes are on all of them.
+const (
+	// markDelay is how long a mark waits for the next write.
+	markDelay = 2 * time.Millisecond
+	// busyMarkDelay is the same while a write is in flight, after which the next one is likely to come.
+	busyMarkDelay = 50 * time.Millisecond
+)
+
+// marker sends the marks that no write has taken along.
 func (v *Volume) marker() {
-	var marked machine.LSN
 	for {
 		select {
 		case <-v.spread:
 		case <-v.ctx.Done():
 			return
 		}
-		if !v.needsMark(marked) {
-			continue
+		spread := v.log.Spread()
+		for waited := time.Duration(0); v.lacksMark(spread); waited += markDelay {
+			if waited >= busyMarkDelay || waited > 0 && v.log.Acked() == v.log.Last() {
+				v.sendMark()
+				break
+			}
+			if retry.Sleep(v.ctx, markDelay) != nil {
+				return
+			}
 		}
+		// A busy volume wakes the marker for every write.
 		if retry.Sleep(v.ctx, markDelay) != nil {
 			return
 		}
-		marked = v.appendMark()
-		if retry.Sleep(v.ctx, markDelay) != nil {
-			return
-		}
-		v.log.Send()
 	}
 }
 
@@ -43,25 +52,37 @@ func (v *Volume) wakeMarker() {
 	}
 }
 
-// needsMark reports whether a write is spread that neither a mark nor the rows cover. A reader of a
-// journal with one replica sees for itself that all have it.
-func (v *Volume) needsMark(marked machine.LSN) bool {
+func (v *Volume) lacksMark(spread machine.LSN) bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	return min(v.log.Spread(), v.flush.changed) > max(marked, v.flush.done) && v.log.Replicated()
+	return v.lacksMarkLocked(spread)
 }
 
-// appendMark appends a mark, unless the rows have made it needless, and returns its LSN.
-func (v *Volume) appendMark() machine.LSN {
+// lacksMarkLocked reports whether neither a mark nor the rows cover the writes up to spread. A reader
+// of a journal with one replica sees for itself that all have them.
+func (v *Volume) lacksMarkLocked(spread machine.LSN) bool {
+	return min(spread, v.flush.changed) > max(v.flush.marked, v.flush.done) && !v.flush.closing && v.log.Replicated()
+}
+
+func (v *Volume) sendMark() {
 	v.mu.Lock()
-	defer v.mu.Unlock()
+	v.markLocked()
+	v.mu.Unlock()
+	v.log.Send()
+}
+
+// markLocked appends a mark if one is lacking.
+func (v *Volume) markLocked() {
 	spread := v.log.Spread()
-	if min(spread, v.flush.changed) <= v.flush.done {
-		return spread
+	if !v.lacksMarkLocked(spread) {
+		return
 	}
 	r := wal.Mark(spread, v.freed)
 	defer r.Release()
 	v.memory.add(r.Cost())
-	_, _ = v.appendLocked(r) // it fails only when the volume ends
-	return spread
+	_, err := v.log.Append(r)
+	if err == nil { // otherwise the log has ended
+		v.insertLocked(r)
+		v.flush.marked = spread
+	}
 }

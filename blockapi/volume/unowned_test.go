@@ -96,20 +96,3 @@ func TestOnlyAllReplicasVouchForAnUnmarkedWrite(t *testing.T) {
 		require.Equal(t, fill(512, 1), e.read(all, 0, 512))
 	})
 }
-
-// A client may zero no bytes at any offset. That is no mark.
-func TestAnEmptyZeroingMarksNothing(t *testing.T) {
-	bubble(t, func(t *testing.T) {
-		e := newEnv(t)
-		b := e.create(1)
-		v := e.open(b)
-		require.NoError(t, write(v, 0, fill(512, 1), true))
-		require.NoError(t, v.Trim(ctx, machine.PageSize, 1, true))
-		holders := v.log.Holders()
-		v.abandon()
-
-		u := e.openUnowned(b, holders, holders[0])
-		defer u.Close()
-		require.True(t, store.NoQuorum(u.Read(ctx, make([]byte, 512), 0, &nbd.Holes{})))
-	})
-}

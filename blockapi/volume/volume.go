@@ -38,6 +38,7 @@ type Volume struct {
 		hold    machine.LSN   // no flush goes beyond it; 0: it may
 		moved   chan struct{} // closed and replaced when done moves
 		changed machine.LSN   // the last record with contents
+		marked  machine.LSN   // what the last mark says
 		written time.Time     // the last write
 		asleep  bool          // the flusher wants to hear of the next write
 		closing bool          // no more writes

@@ -73,7 +73,10 @@ func (v *Volume) Flush(ctx context.Context) error {
 	if err := v.sure(ctx); err != nil {
 		return err
 	}
-	return v.log.Certain(ctx, v.log.Acked())
+	v.mu.Lock()
+	changed := v.flush.changed // a later mark needs no sync
+	v.mu.Unlock()
+	return v.log.Certain(ctx, min(v.log.Acked(), changed))
 }
 
 // put appends a write when there is memory for it. It takes over the records.
@@ -133,6 +136,7 @@ func (v *Volume) appendLocked(r *wal.Record) (machine.LSN, error) {
 	if v.flush.closing {
 		return 0, v.gone(nil)
 	}
+	v.markLocked()
 	lsn, err := v.log.Append(r)
 	if err != nil {
 		return 0, err

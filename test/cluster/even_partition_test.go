@@ -150,6 +150,8 @@ func TestEvenPartitionBlocksOnlyTheFilesInFlight(t *testing.T) {
 			root, err := cl.Attr(ctx, files.Root)
 			require.NoError(t, err)
 			require.EqualValues(t, 2, root.Size)
+			_, err = cl.Space(ctx, files.Root)
+			require.NoError(t, err, "a new mount needs it")
 			_, err = cl.Lookup(ctx, &files.Caller{}, files.Root, "untouched")
 			require.NoError(t, err)
 		}

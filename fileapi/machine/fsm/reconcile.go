@@ -8,31 +8,36 @@ import (
 
 var _ store.Reconciler = (*Machine)(nil)
 
-// Reconcile implements [store.Reconciler]. Kernels read the attributes of every directory on a
-// path, so one undecided entry in the root would block the whole filesystem. A directory whose
-// entries may have changed therefore keeps its committed times and counts. Its listing, and the
-// names in question, still fail.
+// Reconcile implements [store.Reconciler]. Mounting reads the filesystem's usage, and kernels read
+// the attributes of every directory on a path, so one undecided write would block the whole
+// filesystem. These sums therefore keep their committed values. The files and names in question,
+// and listings with them, still fail.
 func (*Machine) Reconcile(query, earlier, later []byte) ([]byte, bool) {
 	if intent.Owns(query) {
 		return nil, false
 	}
-	_, op := machine.OpenMessage(query)
-	if op != machine.QueryAttr && op != machine.QueryLookup {
-		return nil, false
+	switch _, op := machine.OpenMessage(query); op {
+	case machine.QueryAttr, machine.QueryLookup:
+		var a, b machine.Attr
+		return earlier, decodeReply(earlier, &a) && decodeReply(later, &b) && sameInode(a, b)
+	case machine.QuerySpace, machine.QuerySpaceAt:
+		var a, b machine.Space
+		return earlier, decodeReply(earlier, &a) && decodeReply(later, &b) && a.Limit == b.Limit
 	}
-	a, aOK := directoryIn(earlier)
-	b, bOK := directoryIn(later)
-	a.Lent = b.Lent // no delegation can be recalled or used now
-	if a.Data != b.Data {
-		a, b = withoutEntries(a), withoutEntries(b)
-	}
-	return earlier, aOK && bOK && a == b
+	return nil, false
 }
 
-// directoryIn decodes a reply with the attributes of a directory that has a name.
-func directoryIn(reply []byte) (a machine.Attr, ok bool) {
-	err := machine.Formats.Decode(reply, a.Wire, store.KindInternal, "reply")
-	return a, err == nil && a.Type == machine.TypeDir && a.Links > 0
+func decodeReply(reply []byte, v machine.Wirer) bool {
+	return machine.Formats.Decode(reply, v.Wire, store.KindInternal, "reply") == nil
+}
+
+// sameInode reports whether attributes differ only in a lease, or in the entries of a directory.
+func sameInode(a, b machine.Attr) bool {
+	a.Lent = b.Lent // its holder can commit nothing now
+	if a.Type == machine.TypeDir && a.Data != b.Data && b.Links > 0 {
+		return withoutEntries(a) == withoutEntries(b)
+	}
+	return a == b
 }
 
 // withoutEntries clears the attributes that follow from a directory's entries.
