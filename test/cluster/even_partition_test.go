@@ -152,6 +152,8 @@ func TestEvenPartitionBlocksOnlyTheFilesInFlight(t *testing.T) {
 			require.EqualValues(t, 2, root.Size)
 			_, err = cl.Space(ctx, files.Root)
 			require.NoError(t, err, "a new mount needs it")
+			_, err = cl.Load(ctx)
+			require.NoError(t, err, "a new mount needs it")
 			_, err = cl.Lookup(ctx, &files.Caller{}, files.Root, "untouched")
 			require.NoError(t, err)
 		}

@@ -8,8 +8,8 @@ import (
 
 var _ store.Reconciler = (*Machine)(nil)
 
-// Reconcile implements [store.Reconciler]. Mounting reads the filesystem's usage, and kernels read
-// the attributes of every directory on a path, so one undecided write would block the whole
+// Reconcile implements [store.Reconciler]. Mounting reads the filesystem's usage and load, and kernels
+// read the attributes of every directory on a path, so one undecided write would block the whole
 // filesystem. These sums therefore keep their committed values. The files and names in question,
 // and listings with them, still fail.
 func (*Machine) Reconcile(query, earlier, later []byte) ([]byte, bool) {
@@ -23,6 +23,8 @@ func (*Machine) Reconcile(query, earlier, later []byte) ([]byte, bool) {
 	case machine.QuerySpace, machine.QuerySpaceAt:
 		var a, b machine.Space
 		return earlier, decodeReply(earlier, &a) && decodeReply(later, &b) && a.Limit == b.Limit
+	case machine.QueryLoad:
+		return earlier, true
 	}
 	return nil, false
 }
