@@ -32,9 +32,10 @@ func TestWhatNeedsASandboxIsNamedOutsideOfOne(t *testing.T) {
 	all, err := nemesis.Choose(nemesis.Names())
 	require.NoError(t, err)
 	possible, left := host.sift(all)
-	require.Len(t, possible, len(all)-12)
+	require.Len(t, possible, len(all)-16)
 	for _, name := range []string{"power-loss", "disk-full", "slow-disk", "cut", "one-way-cut", "cluster-full", "mount-kill", "mount-cut",
-		"hung-meta-disk", "hung-data-disk", "full-data-disk", "contention", "fuse", "small-files"} {
+		"hung-meta-disk", "hung-data-disk", "full-data-disk", "contention", "fuse", "small-files",
+		"link-cut", "one-way-link-cut", "packet-size", "link-packet-size"} {
 		require.Contains(t, (&Report{LeftOut: left}).String(), "left out: "+name+" needs root")
 	}
 }
