@@ -8,6 +8,7 @@
 // # Memory, disks and the host
 //
 //	arena        pooled buffers for bulk data
+//	intake       bounds the memory of request bodies
 //	lru          a bounded map that forgets the least recently used keys
 //	stack        saves the repeated growth of a goroutine's stack
 //	idlegc       postpones the periodic garbage collection of an idle process
@@ -60,6 +61,7 @@
 //	namescan     reads the name registry page by page
 //	parallel     calls a function for all elements of a slice concurrently
 //	retry        cancellable sleep and exponential backoff
+//	served       the requests of clients that fail or hang
 //	sequence     numbers a client's commands, so that each takes effect once
 //	rounds       lets concurrent callers share one call
 //	recent       shares a result among callers who prefer an old one to a long wait

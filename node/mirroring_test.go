@@ -15,7 +15,6 @@ import (
 	"github.com/cairn-storage/cairn/node/config"
 	"github.com/cairn-storage/cairn/node/data/disk"
 	"github.com/cairn-storage/cairn/node/fabric"
-	"github.com/cairn-storage/cairn/node/health"
 	"github.com/cairn-storage/cairn/node/mirror"
 	"github.com/cairn-storage/cairn/node/pki"
 	"github.com/cairn-storage/cairn/node/recovery"
@@ -175,7 +174,7 @@ func TestMirrorLeavesAHungDisk(t *testing.T) {
 
 	require.Eventually(t, func() bool {
 		stalls := n.disks.writeProbes.Load().stalls()
-		return len(stalls) > 0 && stalls[0].Error == health.WaitsForMirror+before
+		return len(stalls) > 0 && stalls[0].Mirror == before
 	}, time.Minute, 20*time.Millisecond)
 	require.NoError(t, <-amended)
 	require.Eventually(t, func() bool {

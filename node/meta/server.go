@@ -297,7 +297,7 @@ func (q *question) onSnapshot(ctx context.Context, take func(context.Context) (*
 	if reshapes%2 == 1 || mirror.reshapes.Load() != reshapes {
 		return nil, moved(leader.ReasonAgain, "the group's ranges are changing")
 	}
-	return snap.Answer(func(rows raftgroup.Rows) ([]byte, error) {
+	reply, err := snap.Answer(func(rows raftgroup.Rows) ([]byte, error) {
 		if rows != snap {
 			return q.onUndecided(ctx, rows, state, f)
 		}
@@ -310,4 +310,5 @@ func (q *question) onSnapshot(ctx context.Context, take func(context.Context) (*
 		}
 		return f(&reader{rows: snap, rng: rng, mirror: mirror, state: state, leaderless: snap.Leaderless})
 	}, q.reconcile)
+	return reply, q.group.Answer(err)
 }

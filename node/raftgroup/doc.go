@@ -38,8 +38,8 @@
 //	group u32 | 0x03 client seq   replies kept for clients that may ask again
 //	group u32 | col u8 | …        the applier's rows, columns from 0x02 on
 //
-// Beside it: RESERVE, space held back; install/, tables of snapshots that are being
-// received. Outside of the directory: DIR.marks, the high-water marks.
+// Beside it: RESERVE and RESERVE.compaction, space held back; install/, tables of snapshots that are
+// being received. Outside of the directory: DIR.marks, the high-water marks.
 //
 // # What is durable when
 //
@@ -90,8 +90,8 @@
 //
 // A replica that differs or cannot read is quarantined (quarantine.go) and replaces its
 // rows. Raft's own InstallSnapshot is not used, because it discards the log, and with it
-// entries that the replica has acknowledged. (1) The quarantine is synced in the Raft log.
-// From then on entries are stored but not applied, so the log is not cut. (2) The stream of
+// entries that the replica has acknowledged. (1) The quarantine is synced in the Raft log,
+// unless the replica met the damage itself (damage.go). From then on entries are stored but not applied, so the log is not cut. (2) The stream of
 // a good replica, no older than the damaged rows, is written into tables under install/.
 // (3) When the log reaches their position and no reader is left, one atomic, durable step
 // excises the old rows and ingests the tables. (4) Later entries are applied from the log.
@@ -119,7 +119,8 @@
 // voters has room the group goes on: a full leader hands over to one of them, also if it
 // has just been elected, and as a follower takes entries until its disk fails. Otherwise
 // the leader stays, full or not, and takes only commands that free space: more would use
-// up the room that a majority needs to delete anything.
+// up the room that a majority needs to delete anything. Each full host then frees the space of
+// deleted rows by itself: see reclaim.go.
 //
 // Forgetful: damage to the log is refused when it is opened, unless it is in the
 // frame that was written last, where it looks like a write that a crash broke

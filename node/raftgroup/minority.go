@@ -37,7 +37,7 @@ func (h *Host) watchOutages() {
 		case <-t.C:
 		}
 		for _, g := range h.running() {
-			g.yieldIfStalled()
+			g.yieldIfUnfit()
 			g.saveCommitIfIdle()
 			if _, id := g.raft.LeaderWithID(); id != "" {
 				g.outage.fellows.Store(nil)

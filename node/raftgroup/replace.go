@@ -195,11 +195,16 @@ func (h *Host) swapRows(ready []replacement) (n int, err error) {
 	if err := h.flushForSwap(); err != nil {
 		return n, err
 	}
+	newest, err := h.newestTable()
+	if err != nil {
+		return n, err
+	}
 	span := pebble.KeyRange{Start: appendGroup(nil, ready[0].g.id), End: appendGroup(nil, ready[n-1].g.id+1)}
 	if _, err := h.db.IngestAndExcise(h.ctx, files, nil, nil, span); err != nil {
 		return n, fmt.Errorf("install rows: %w", err)
 	}
 	for _, r := range ready[:n] {
+		r.g.scrub.replacedTables.Store(newest)
 		if err := r.g.fsm.load(); err != nil {
 			r.g.fsm.halt(err)
 		}
@@ -266,8 +271,9 @@ func (g *Group) catchUpStep() (done bool, err error) {
 		return false, err
 	}
 	g.log.Info("the rows of the damaged replica were replaced", "index", g.fsm.pos.Load().index)
+	why := g.ScrubStats().Quarantine
 	return true, g.updateScrub(func(r *scrubRecord) {
-		r.replaced, r.replacedAt, r.replacedWhy = r.replaced+1, store.TimeOf(g.h.opts.Clock()), r.quarantine
+		r.replaced, r.replacedAt, r.replacedWhy = r.replaced+1, store.TimeOf(g.h.opts.Clock()), why
 		r.quarantine, r.sources = "", nil
 	})
 }

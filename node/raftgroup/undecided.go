@@ -17,7 +17,7 @@ import (
 // A snapshot of a leader has no undecided entries, and the query runs once.
 func (s *Snapshot) Answer[T any](query func(Rows) (T, error), reconcile func(earlier, later T) (T, bool)) (T, error) {
 	result, err := query(s)
-	if s.undecided == nil || store.Is(err, store.KindCorrupt) {
+	if s.undecided == nil || isDamage(err) {
 		return result, err
 	}
 	for _, changes := range s.undecided.states {

@@ -9,7 +9,9 @@ import (
 	"go.opentelemetry.io/otel/propagation"
 
 	"github.com/cairn-storage/cairn/account/iam"
+	"github.com/cairn-storage/cairn/internal/served"
 	"github.com/cairn-storage/cairn/objectapi/s3err"
+	"github.com/cairn-storage/cairn/store"
 )
 
 // errCut says that the answer has begun and cannot be finished: the connection
@@ -34,6 +36,7 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // handle answers a request. Its only error is errCut.
 func (g *Gateway) handle(w http.ResponseWriter, r *http.Request) error {
 	q := g.newRequest(w, r)
+	defer q.releaseDocument()
 	_ = q.conn.SetWriteDeadline(time.Time{}) // the previous request left one
 	if r.ContentLength != 0 {
 		// Who reads the body moves this. net/http would wait for ever for one that nobody wants.
@@ -47,7 +50,13 @@ func (g *Gateway) handle(w http.ResponseWriter, r *http.Request) error {
 	if errors.Is(err, errCut) {
 		return err
 	}
+	q.releaseDocument()
 	return q.discardBody()
+}
+
+func (q *request) releaseDocument() {
+	q.document = nil
+	q.claim.Release()
 }
 
 // serve runs the request and answers its error, if any. It returns the error
@@ -62,10 +71,26 @@ func (q *request) serve() error {
 	}
 	ctx := otel.GetTextMapPropagator().Extract(q.ctx(), propagation.HeaderCarrier(q.r.Header))
 	ctx, span := q.g.tracer.Start(ctx, "s3."+q.op.name)
+	ctx, counted := q.tally().Begin(ctx, served.Subject{Kind: store.KindObject, Write: q.writes()})
 	q.r = q.r.WithContext(iam.WithLazyCaller(ctx, q))
 	err := q.result(q.run())
+	if err != nil && toS3(err).Code == s3err.InternalError {
+		counted.Blame(store.KindOf(err))
+	}
+	counted.End(err)
 	q.trace(span, err)
 	return err
+}
+
+func (q *request) writes() bool { return q.r.Method != http.MethodGet && q.r.Method != http.MethodHead }
+
+// tally returns where the request counts as a client's read or write. Changes of a bucket itself do not.
+func (q *request) tally() *served.Tally {
+	changesBucket := q.writes() && q.key == "" && q.r.Method != http.MethodPost
+	if changesBucket || q.ownCaller() != nil {
+		return nil
+	}
+	return q.g.tally
 }
 
 func (q *request) run() error {
@@ -91,6 +116,9 @@ func (q *request) run() error {
 		if err := check(); err != nil {
 			return q.fail(err)
 		}
+	}
+	if q.b != nil {
+		served.About(q.ctx(), q.bucket, q.writes())
 	}
 	if err := q.op.run(q); err != nil {
 		return q.fail(err)
