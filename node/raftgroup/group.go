@@ -50,6 +50,7 @@ type Group struct {
 	lead    lead
 	scrub   groupScrub
 	outage  outage
+	commits commits
 	fitness fitness
 
 	transfer transferGate
@@ -134,6 +135,9 @@ func (g *Group) open(cfg GroupConfig, app Applier) (err error) {
 		return err
 	}
 	if err := g.raiseTerm(); err != nil {
+		return err
+	}
+	if err := g.loadCommits(); err != nil {
 		return err
 	}
 	g.trans = newTransport(g.h, g)
