@@ -18,7 +18,8 @@ import (
 // without it: a majority of some group's voters is silent. A host that refuses connections is not
 // silent, so the survivors of a lost quorum are not cut off, and neither is half of a cluster.
 func (n *Node) CutOff(ctx context.Context) bool {
-	if n.root.Live().Age(time.Now()) < 3*root.BeatInterval {
+	heard := n.root.Live().Age(time.Now()) < 3*root.BeatInterval
+	if heard && !slices.ContainsFunc(n.nodes(), n.router.Silent) {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, presenceTimeout)
@@ -41,6 +42,9 @@ func (n *Node) reachOf(ctx context.Context, group uint32) reach {
 	type answer struct{ serves, silent bool }
 	voters := n.root.View().GroupNodes(group)
 	answers := parallel.Map(len(voters), voters, func(voter placement.NodeID) answer {
+		if n.router.Silent(voter) {
+			return answer{silent: true}
+		}
 		role, err := raftgroup.AskRole(ctx, n.fabric, voter, raftgroup.GroupID(group))
 		return answer{serves: role != raftgroup.Follows, silent: fabric.SilentNode(err) != 0 && store.ReasonOf(err) != store.ReasonRefused}
 	})

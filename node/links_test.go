@@ -76,6 +76,21 @@ func TestNodeThatLosesLargePacketsIsCutOff(t *testing.T) {
 	})
 }
 
+// Lost pings keep the links open, so heartbeats pass.
+func TestNodeThatOnlyHearsHeartbeatsIsCutOff(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := testcluster.Start(t, testcluster.Options{Zones: 3, Nodes: 1, Machines: noMachines})
+		time.Sleep(30 * time.Second)
+		odd := c.Node("b1").ID()
+		lost := []fabric.Method{rpc.RouteProbe.Number, rpc.RouteRelay.Number, rpc.RoutePing.Number}
+		loseCalls(c, func(from, to placement.NodeID, m fabric.Method) bool {
+			return (from == odd || to == odd) && slices.Contains(lost, m)
+		})
+		require.Equal(t, []string{"b1"}, cutOffNodes(t, c, c.Names()...))
+		c.Net.SetFaults(nil)
+	})
+}
+
 func TestNeitherHalfOfAClusterIsCutOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := testcluster.Start(t, testcluster.Options{Machines: noMachines})

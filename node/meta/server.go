@@ -310,5 +310,5 @@ func (q *question) onSnapshot(ctx context.Context, take func(context.Context) (*
 		}
 		return f(&reader{rows: snap, rng: rng, mirror: mirror, state: state, leaderless: snap.Leaderless})
 	}, q.reconcile)
-	return reply, q.group.Answer(err)
+	return reply, q.group.QueryError(err)
 }

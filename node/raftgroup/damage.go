@@ -58,9 +58,9 @@ func isDamage(err error) bool {
 	return pebble.IsCorruptionError(err) || store.Is(err, store.KindCorrupt)
 }
 
-// Answer returns what the sender of a query gets for its error. If the fault may be this replica's
+// QueryError returns what the sender of a query gets for its error. If the fault may be this replica's
 // and another can take over, that is [store.KindUnavailable], on which the sender asks again.
-func (g *Group) Answer(err error) error {
+func (g *Group) QueryError(err error) error {
 	if !isDamage(err) && !store.Is(err, store.KindInternal) {
 		return err
 	}

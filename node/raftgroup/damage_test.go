@@ -15,7 +15,7 @@ func TestDamageMetByAQueryIsReplaced(t *testing.T) {
 		damaged.rotTables(t)
 		_, err := readOn(damaged.g, "a")
 		require.True(t, isDamage(err), err)
-		require.Equal(t, store.KindUnavailable, store.KindOf(damaged.g.Answer(err)), "the sender asks again")
+		require.Equal(t, store.KindUnavailable, store.KindOf(damaged.g.QueryError(err)), "the sender asks again")
 		c.leader(damaged)
 		held.Store(false)
 		c.awaitReplaced(damaged, 3)
@@ -45,7 +45,7 @@ func TestLeaderWithACorruptRowGivesWayAndIsCompared(t *testing.T) {
 		odd := c.leader()
 		odd.falsify(t, 99)
 		corrupt := store.Errorf(store.KindCorrupt, "decode", "row")
-		require.Equal(t, store.KindUnavailable, store.KindOf(odd.g.Answer(corrupt)))
+		require.Equal(t, store.KindUnavailable, store.KindOf(odd.g.QueryError(corrupt)))
 		next := c.leader(odd)
 		require.NoError(t, odd.g.ForwardRequest(t.Context()))
 		require.NotZero(t, next.g.ScrubStats().Wanted)
@@ -60,7 +60,7 @@ func TestRowThatIsCorruptEverywhereIsAnError(t *testing.T) {
 		corrupt := store.Errorf(store.KindCorrupt, "decode", "row")
 		var answers []store.ErrKind
 		for range 5 {
-			answers = append(answers, store.KindOf(c.leader().g.Answer(corrupt)))
+			answers = append(answers, store.KindOf(c.leader().g.QueryError(corrupt)))
 			time.Sleep(6 * c.hb)
 		}
 		again, final := store.KindUnavailable, store.KindCorrupt
@@ -73,8 +73,8 @@ func TestOrdinaryErrorsOfQueriesPass(t *testing.T) {
 	withCompared(t, 3, func(t *testing.T, c *cluster, _ *Session) {
 		g := c.leader().g
 		missing := store.Errorf(store.KindNotFound, "get", "no such key")
-		require.NoError(t, g.Answer(nil))
-		require.Same(t, missing, g.Answer(missing))
+		require.NoError(t, g.QueryError(nil))
+		require.Same(t, missing, g.QueryError(missing))
 		require.False(t, g.reluctant())
 	})
 }

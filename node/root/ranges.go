@@ -57,9 +57,10 @@ func (s *Server) readRanges(ctx context.Context, _ fabric.Peer, d *pb.RangeDirec
 		return nil, err
 	}
 	defer snap.Close()
-	return snap.Answer(func(rows raftgroup.Rows) (*pb.RangeDirectory, error) {
+	found, err := snap.Answer(func(rows raftgroup.Rows) (*pb.RangeDirectory, error) {
 		return selectRanges(rows, store.NS(d.Ns), d.Group)
 	}, sameMessage)
+	return found, g.QueryError(err)
 }
 
 // selectRanges is [Client.Directory] on some rows.

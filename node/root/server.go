@@ -205,10 +205,10 @@ func (s *Server) readNames(ctx context.Context, _ fabric.Peer, r *pb.ReadNamesRe
 		err = snap.CheckUnchanged(colName)
 	}
 	if err != nil {
-		return nil, err
+		return nil, g.QueryError(err)
 	}
 	if v, ok, err := snap.Get(keyEpoch); err != nil {
-		return nil, err
+		return nil, g.QueryError(err)
 	} else if ok {
 		reply.Epoch = binary.BigEndian.Uint64(v)
 	}

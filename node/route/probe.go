@@ -56,27 +56,30 @@ func (r *Router) Run(ctx context.Context) {
 	}
 }
 
-// watch checks a link until calls can take it, or nothing can be done about it.
+// watch checks a link until it works, or the peer's host says that the peer is not running.
 func (r *Router) watch(ctx context.Context, peer placement.NodeID, l *link) {
 	defer l.checking.Store(false)
 	for !r.removed(peer) {
 		began := time.Now()
 		doubted := l.doubtful.Swap(false)
-		fault := r.check(ctx, peer, l.fault.Load())
+		fault := r.check(ctx, peer, l)
 		l.fault.Store(fault)
-		if fault == nil && !doubted {
+		settled := fault == nil && !l.silent.Load()
+		if settled && !doubted {
 			return
 		}
-		if retry.Sleep(ctx, probeEvery-time.Since(began)) != nil || fault == nil {
+		if retry.Sleep(ctx, probeEvery-time.Since(began)) != nil || settled {
 			return
 		}
 	}
 }
 
-// check returns what is wrong with a link, given what was. It takes two failed probes to make a fault.
-func (r *Router) check(ctx context.Context, peer placement.NodeID, was *Fault) *Fault {
+// check returns what is wrong with a link. It takes two failed probes to make a fault.
+func (r *Router) check(ctx context.Context, peer placement.NodeID, l *link) *Fault {
+	was := l.fault.Load()
 	err := r.probe(ctx, peer)
 	if passed(err) {
+		l.silent.Store(false)
 		return r.afterPass(ctx, was)
 	}
 	fault := Fault{Peer: peer, Since: time.Now()}
@@ -85,9 +88,11 @@ func (r *Router) check(ctx context.Context, peer placement.NodeID, was *Fault) *
 		fault.passes = 0
 	}
 	fault.Via = r.findRelay(ctx, peer, fault.Via)
+	refused := store.ReasonOf(err) == store.ReasonRefused
+	l.silent.Store(fault.Via == 0 && !refused)
 	fault.SmallPass = (store.Is(err, store.KindTimeout) || fault.SmallPass) && r.ping(ctx, peer)
 	// A lost ping does not open a link: a large packet may have jammed the connection that it took.
-	staysClosed := was != nil && was.Via == 0 && store.ReasonOf(err) != store.ReasonRefused
+	staysClosed := was != nil && was.Via == 0 && !refused
 	if fault.Via == 0 && !fault.SmallPass && !staysClosed {
 		return nil
 	}
@@ -96,6 +101,7 @@ func (r *Router) check(ctx context.Context, peer placement.NodeID, was *Fault) *
 	}
 	// The peer may have started, or this process may have been paused, since the first probe.
 	if passed(r.probe(ctx, peer)) {
+		l.silent.Store(false)
 		return nil
 	}
 	return &fault

@@ -31,6 +31,7 @@ type link struct {
 	fault    atomic.Pointer[Fault] // nil: calls go directly
 	doubtful atomic.Bool           // a call got no reply since the last check began
 	checking atomic.Bool
+	silent   atomic.Bool // the last probes got no reply, by any way, and were not refused
 }
 
 // Fault describes a link that is bypassed or closed.
@@ -107,6 +108,12 @@ func (r *Router) peers() []placement.NodeID {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(r.links)), r.removed)
+}
+
+// Silent reports whether the last probes of a peer got no reply, by any way, although its host
+// does not refuse them. Small calls may still pass now and then.
+func (r *Router) Silent(peer placement.NodeID) bool {
+	return peer != r.Self() && r.link(peer).silent.Load()
 }
 
 // Faults returns the links that are bypassed or closed.
