@@ -76,17 +76,16 @@ func TestNodeThatLosesLargePacketsIsCutOff(t *testing.T) {
 	})
 }
 
-// Lost pings keep the links open, so heartbeats pass.
-func TestNodeThatOnlyHearsHeartbeatsIsCutOff(t *testing.T) {
+func TestClusterThatLosesLargePacketsEverywhereServesSmallRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := testcluster.Start(t, testcluster.Options{Zones: 3, Nodes: 1, Machines: noMachines})
 		time.Sleep(30 * time.Second)
-		odd := c.Node("b1").ID()
-		lost := []fabric.Method{rpc.RouteProbe.Number, rpc.RouteRelay.Number, rpc.RoutePing.Number}
-		loseCalls(c, func(from, to placement.NodeID, m fabric.Method) bool {
-			return (from == odd || to == odd) && slices.Contains(lost, m)
+		loseCalls(c, func(_, _ placement.NodeID, m fabric.Method) bool {
+			return m == rpc.RouteProbe.Number || m == rpc.RouteRelay.Number
 		})
-		require.Equal(t, []string{"b1"}, cutOffNodes(t, c, c.Names()...))
+		require.Empty(t, cutOffNodes(t, c, c.Names()...))
+		require.NoError(t, c.Node("b1").Root().Sync(t.Context()))
+		require.Contains(t, problemsSeenBy(t, c, "b1"), "link-loses-large-packets")
 		c.Net.SetFaults(nil)
 	})
 }

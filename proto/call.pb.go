@@ -79,7 +79,7 @@ type CallOptions struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Identifies the call on the wire. A released number is never changed or reused. The high byte is
 	// 1 for Raft, 2 for membership, 3 for metadata, 4 for shards, 5 for journals, 6 for operations,
-	// 7 for the storage services and relays, 8 for jobs and 9 for probes of links.
+	// 7 for the storage services and relays, 8 for jobs, 9 for probes of links and 10 for pings.
 	Number uint32 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
 	// Promises that executing a request twice does no harm.
 	Idempotent bool `protobuf:"varint,2,opt,name=idempotent,proto3" json:"idempotent,omitempty"`

@@ -372,6 +372,7 @@ type LinkReport struct {
 	Via           uint32                 `protobuf:"varint,2,opt,name=via,proto3" json:"via,omitempty"`                              // the node that passes the calls on; 0: there is none
 	SmallPass     bool                   `protobuf:"varint,3,opt,name=small_pass,json=smallPass,proto3" json:"small_pass,omitempty"` // only large packets are lost
 	ForMs         int64                  `protobuf:"varint,4,opt,name=for_ms,json=forMs,proto3" json:"for_ms,omitempty"`
+	Closed        bool                   `protobuf:"varint,5,opt,name=closed,proto3" json:"closed,omitempty"` // calls fail at once
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -432,6 +433,13 @@ func (x *LinkReport) GetForMs() int64 {
 		return x.ForMs
 	}
 	return 0
+}
+
+func (x *LinkReport) GetClosed() bool {
+	if x != nil {
+		return x.Closed
+	}
+	return false
 }
 
 // RequestReport is a served.Trouble.
@@ -2100,14 +2108,15 @@ const file_health_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1aC\n" +
 	"\x15CertificateStartEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01J\x04\b\"\x10#\"h\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01J\x04\b\"\x10#\"\x80\x01\n" +
 	"\n" +
 	"LinkReport\x12\x12\n" +
 	"\x04peer\x18\x01 \x01(\rR\x04peer\x12\x10\n" +
 	"\x03via\x18\x02 \x01(\rR\x03via\x12\x1d\n" +
 	"\n" +
 	"small_pass\x18\x03 \x01(\bR\tsmallPass\x12\x15\n" +
-	"\x06for_ms\x18\x04 \x01(\x03R\x05forMs\"\xc7\x01\n" +
+	"\x06for_ms\x18\x04 \x01(\x03R\x05forMs\x12\x16\n" +
+	"\x06closed\x18\x05 \x01(\bR\x06closed\"\xc7\x01\n" +
 	"\rRequestReport\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +

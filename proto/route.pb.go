@@ -29,7 +29,7 @@ const file_route_proto_rawDesc = "" +
 	"\vroute.proto\x12\x05cairn\x1a\n" +
 	"call.proto2\xc9\x01\n" +
 	"\x05Route\x12-\n" +
-	"\x04Ping\x12\f.cairn.Empty\x1a\f.cairn.Empty\"\t\x82\xb5\x18\x05\b\xc1\x04\x10\x01\x12.\n" +
+	"\x04Ping\x12\f.cairn.Empty\x1a\f.cairn.Bytes\"\t\x82\xb5\x18\x05\b\x81\x14\x10\x01\x12.\n" +
 	"\x05Probe\x12\f.cairn.Bytes\x1a\f.cairn.Bytes\"\t\x82\xb5\x18\x05\b\x81\x12\x10\x01\x12,\n" +
 	"\x05Relay\x12\f.cairn.Frame\x1a\f.cairn.Frame\"\a\x82\xb5\x18\x03\b\x90\x0e\x123\n" +
 	"\fRelayControl\x12\f.cairn.Frame\x1a\f.cairn.Frame\"\a\x82\xb5\x18\x03\b\xc2\x04B&Z$github.com/cairn-storage/cairn/protob\x06proto3"
@@ -44,7 +44,7 @@ var file_route_proto_depIdxs = []int32{
 	1, // 1: cairn.Route.Probe:input_type -> cairn.Bytes
 	2, // 2: cairn.Route.Relay:input_type -> cairn.Frame
 	2, // 3: cairn.Route.RelayControl:input_type -> cairn.Frame
-	0, // 4: cairn.Route.Ping:output_type -> cairn.Empty
+	1, // 4: cairn.Route.Ping:output_type -> cairn.Bytes
 	1, // 5: cairn.Route.Probe:output_type -> cairn.Bytes
 	2, // 6: cairn.Route.Relay:output_type -> cairn.Frame
 	2, // 7: cairn.Route.RelayControl:output_type -> cairn.Frame

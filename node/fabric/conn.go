@@ -27,8 +27,8 @@ import (
 const bulkConns = 3
 
 // peerConns are the connections to one peer: the first for control traffic, so
-// that a heartbeat never queues behind a shard, the last for probes of the link, which must
-// not either, and the others for the rest.
+// that a heartbeat never queues behind a shard, the next for the rest, and one each for probes and
+// pings. A large packet that is lost jams its connection.
 type peerConns struct {
 	addr string
 	tls  *tls.Config
@@ -39,7 +39,7 @@ type peerConns struct {
 	endStreams context.CancelFunc
 
 	mu    sync.Mutex
-	conns [1 + bulkConns + 1]*grpc.ClientConn
+	conns [1 + bulkConns + 2]*grpc.ClientConn
 }
 
 func newPeerConns(addr string, cfg *tls.Config, r *reserve) *peerConns {
@@ -87,9 +87,12 @@ func (p *peerConns) callGRPC(ctx context.Context, to placement.NodeID, m Method,
 // conn returns the connection for a method, making it if needed.
 func (p *peerConns) conn(m Method) (*grpc.ClientConn, error) {
 	i := 0
-	if m.probes() {
-		i = 1 + bulkConns
-	} else if !m.Control() {
+	switch {
+	case m>>8 == probeMethods:
+		i = bulkConns + 1
+	case m>>8 == pingMethods:
+		i = bulkConns + 2
+	case !m.Control():
 		i = 1 + int(p.next.Add(1)%bulkConns)
 	}
 	p.mu.Lock()

@@ -13,8 +13,11 @@ type Method uint16
 // Control reports whether a method is one of Raft or of membership, which never waits behind bulk data.
 func (m Method) Control() bool { return m < 0x0300 }
 
-// probes reports whether a method tests a link.
-func (m Method) probes() bool { return m>>8 == 9 }
+// The high bytes of the methods that test a link, with large packets and with small ones.
+const (
+	probeMethods = 9
+	pingMethods  = 10
+)
 
 // Peer is the caller of a call, as authenticated by its certificate.
 type Peer struct {

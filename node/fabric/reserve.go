@@ -15,7 +15,7 @@ import (
 
 const (
 	// The reserve takes a sixteenth of the process's descriptors, up to maxReserve. Each peer
-	// needs at most ten.
+	// needs at most twelve.
 	reserveShare = 16
 	maxReserve   = 256
 	// starvedFor is how long a connection that found no descriptor is remembered. Peers try again

@@ -5,9 +5,9 @@
 // until it works again. Meanwhile:
 //
 //   - If the probe passes through another peer, all calls take that way, those of Raft too.
-//   - Otherwise, if small packets still pass, the link is closed: all calls fail at once. Heartbeats
-//     would keep a node in service that can move no data.
-//   - Otherwise the peer is down or cut off, and calls find that out as they do without this package.
+//   - Otherwise, if small packets still pass and one end has working links to a majority, the link is
+//     closed: all calls fail at once. Heartbeats would keep a node in service that can move no data.
+//   - Otherwise calls take their chance, as they do without this package.
 //
 // A call passes through one peer at most. Its target takes that peer's word for who made the call.
 // Nodes trust each other that far anyway, as each has the cluster's key.

@@ -11,6 +11,7 @@ import (
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
+	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -62,9 +63,10 @@ func (r *Router) watch(ctx context.Context, peer placement.NodeID, l *link) {
 	for !r.removed(peer) {
 		began := time.Now()
 		doubted := l.doubtful.Swap(false)
-		fault := r.check(ctx, peer, l)
+		fault, away := r.check(ctx, peer, l)
 		l.fault.Store(fault)
-		settled := fault == nil && !l.silent.Load()
+		l.away.Store(away)
+		settled := fault == nil && !away
 		if settled && !doubted {
 			return
 		}
@@ -74,37 +76,36 @@ func (r *Router) watch(ctx context.Context, peer placement.NodeID, l *link) {
 	}
 }
 
-// check returns what is wrong with a link. It takes two failed probes to make a fault.
-func (r *Router) check(ctx context.Context, peer placement.NodeID, l *link) *Fault {
+// check returns what is wrong with a link. It takes two failed probes to change how calls are sent.
+func (r *Router) check(ctx context.Context, peer placement.NodeID, l *link) (_ *Fault, away bool) {
 	was := l.fault.Load()
 	err := r.probe(ctx, peer)
 	if passed(err) {
-		l.silent.Store(false)
-		return r.afterPass(ctx, was)
+		if !l.works.Swap(true) {
+			r.ping(ctx, peer) // its connection could not be opened later, when large packets are lost
+		}
+		return r.afterPass(ctx, was), false
 	}
 	fault := Fault{Peer: peer, Since: time.Now()}
 	if was != nil {
-		fault = *was
-		fault.passes = 0
+		fault.Via, fault.Since = was.Via, was.Since
 	}
 	fault.Via = r.findRelay(ctx, peer, fault.Via)
+	l.works.Store(fault.Via != 0)
 	refused := store.ReasonOf(err) == store.ReasonRefused
-	l.silent.Store(fault.Via == 0 && !refused)
-	fault.SmallPass = (store.Is(err, store.KindTimeout) || fault.SmallPass) && r.ping(ctx, peer)
-	// A lost ping does not open a link: a large packet may have jammed the connection that it took.
-	staysClosed := was != nil && was.Via == 0 && !refused
-	if fault.Via == 0 && !fault.SmallPass && !staysClosed {
-		return nil
+	pinged, peerHasMajority := r.ping(ctx, peer)
+	fault.SmallPass = pinged && (store.Is(err, store.KindTimeout) || was != nil && was.SmallPass)
+	if fault.Via == 0 && !fault.SmallPass {
+		return nil, !refused && !pinged
 	}
-	if fault.is(was) {
-		return &fault
-	}
+	// If neither end has a majority, no node could take over, and small requests are better than none.
+	fault.Closed = fault.Via == 0 && (peerHasMajority || r.hasMajority())
 	// The peer may have started, or this process may have been paused, since the first probe.
-	if passed(r.probe(ctx, peer)) {
-		l.silent.Store(false)
-		return nil
+	if !fault.is(was) && passed(r.probe(ctx, peer)) {
+		l.works.Store(true)
+		return nil, false
 	}
-	return &fault
+	return &fault, fault.Via == 0 && peerHasMajority
 }
 
 // afterPass returns what is left of a fault, which may be nil, after a probe has passed. A link that loses
@@ -119,7 +120,9 @@ func (r *Router) afterPass(ctx context.Context, was *Fault) *Fault {
 }
 
 // is reports whether calls are treated as under another fault, which may be nil.
-func (f *Fault) is(other *Fault) bool { return other != nil && (f.Via == 0) == (other.Via == 0) }
+func (f *Fault) is(other *Fault) bool {
+	return other != nil && (f.Via == 0) == (other.Via == 0) && f.Closed == other.Closed
+}
 
 // passed reports whether a probe got a reply. A peer of release 0.3.0 replies with an error.
 func passed(err error) bool { return err == nil || fabric.NotServed(err) }
@@ -131,11 +134,18 @@ func (r *Router) probe(ctx context.Context, peer placement.NodeID) error {
 	return err
 }
 
-func (r *Router) ping(ctx context.Context, peer placement.NodeID) bool {
+func (r *Router) ping(ctx context.Context, peer placement.NodeID) (answered, hasMajority bool) {
 	ctx, cancel := context.WithTimeout(ctx, pingTimeout)
 	defer cancel()
-	_, err := rpc.RoutePing.Call(ctx, r.Fabric, peer, nil)
-	return passed(err)
+	reply, err := rpc.RoutePing.Call(ctx, r.Fabric, peer, nil)
+	return passed(err), slices.Equal(reply, []byte{1})
+}
+
+func (r *Router) servePing(context.Context, fabric.Peer, *pb.Empty) ([]byte, error) {
+	if r.hasMajority() {
+		return []byte{1}, nil
+	}
+	return []byte{0}, nil
 }
 
 // findRelay returns a peer through which a probe reaches the target, or 0. It keeps the current one if it can.

@@ -11,7 +11,6 @@ import (
 	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/placement"
-	pb "github.com/cairn-storage/cairn/proto"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -28,17 +27,19 @@ type Router struct {
 
 // link is the state of the way to one peer.
 type link struct {
-	fault    atomic.Pointer[Fault] // nil: calls go directly
+	fault    atomic.Pointer[Fault] // nil: it works, or nothing passes
+	works    atomic.Bool           // the last probe passed, by any way
+	away     atomic.Bool           // see [Router.Away]
 	doubtful atomic.Bool           // a call got no reply since the last check began
 	checking atomic.Bool
-	silent   atomic.Bool // the last probes got no reply, by any way, and were not refused
 }
 
-// Fault describes a link that is bypassed or closed.
+// Fault describes a link that fails its probes, to a peer that is running.
 type Fault struct {
 	Peer      placement.NodeID
-	Via       placement.NodeID // that passes the calls on; 0: the link is closed
+	Via       placement.NodeID // that passes the calls on; 0: none can
 	SmallPass bool             // only large packets are lost
+	Closed    bool             // calls fail at once
 	Since     time.Time
 
 	passes int // probes in a row that have passed
@@ -47,11 +48,11 @@ type Fault struct {
 // New returns a router that uses direct. Removed nodes are neither probed nor used.
 // Call [Router.ServeRelays] and [Router.Run].
 func New(direct fabric.Fabric, removed func(placement.NodeID) bool) *Router {
-	rpc.RoutePing.Handle(direct, func(context.Context, fabric.Peer, *pb.Empty) (*pb.Empty, error) { return nil, nil })
 	r := &Router{
 		Fabric: direct, removed: removed, doubts: make(chan struct{}, 1),
 		links: map[placement.NodeID]*link{}, handlers: map[fabric.Method]fabric.Handler{},
 	}
+	rpc.RoutePing.Handle(direct, r.servePing)
 	rpc.RouteProbe.Handle(r, func(context.Context, fabric.Peer, []byte) ([]byte, error) { return probePayload, nil })
 	return r
 }
@@ -71,12 +72,12 @@ func (r *Router) Call(ctx context.Context, to placement.NodeID, m fabric.Method,
 	}
 	l := r.link(to)
 	switch fault := l.fault.Load(); {
-	case fault == nil:
-		reply, err = r.Fabric.Call(ctx, to, m, req)
-	case fault.Via != 0:
+	case fault != nil && fault.Closed:
+		return nil, fabric.Unreachable(to, "large packets do not pass")
+	case fault != nil && fault.Via != 0:
 		reply, err = r.callVia(ctx, fault.Via, to, m, req)
 	default:
-		return nil, fabric.Unreachable(to, "large packets do not pass")
+		reply, err = r.Fabric.Call(ctx, to, m, req)
 	}
 	unanswered := store.Is(err, store.KindUnavailable) || store.Is(err, store.KindTimeout)
 	if unanswered && !l.doubtful.Swap(true) {
@@ -110,13 +111,25 @@ func (r *Router) peers() []placement.NodeID {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(r.links)), r.removed)
 }
 
-// Silent reports whether the last probes of a peer got no reply, by any way, although its host
-// does not refuse them. Small calls may still pass now and then.
-func (r *Router) Silent(peer placement.NodeID) bool {
-	return peer != r.Self() && r.link(peer).silent.Load()
+// Away reports whether a peer is out of this node's reach, and may be serving without it: nothing
+// comes back from its host, or it says that it has a majority. Small calls may still pass.
+func (r *Router) Away(peer placement.NodeID) bool {
+	return peer != r.Self() && r.link(peer).away.Load()
 }
 
-// Faults returns the links that are bypassed or closed.
+// hasMajority reports whether this node and the peers that its probes reach are most of the nodes.
+func (r *Router) hasMajority() bool {
+	peers := r.peers()
+	reached := 1
+	for _, peer := range peers {
+		if r.link(peer).works.Load() {
+			reached++
+		}
+	}
+	return 2*reached > len(peers)+1
+}
+
+// Faults returns the faults of the node's links.
 func (r *Router) Faults() (faults []Fault) {
 	for _, peer := range r.peers() {
 		fault := r.link(peer).fault.Load()

@@ -536,10 +536,10 @@ var (
 
 // Route is described in package node/route.
 var (
-	// RoutePing shows that small packets pass.
-	RoutePing = &Method[*pb.Empty, *pb.Empty]{
-		Number: 0x0241, name: "Route.Ping", plainStream: false,
-		request: emptyCodec, reply: emptyCodec,
+	// RoutePing shows that small packets pass. The reply is 1 if the node's links to a majority work, else 0.
+	RoutePing = &Method[*pb.Empty, []byte]{
+		Number: 0x0a01, name: "Route.Ping", plainStream: false,
+		request: emptyCodec, reply: bytesCodec,
 	}
 	// RouteProbe shows that large packets pass both ways: the request and the reply each fill several.
 	RouteProbe = &Method[[]byte, []byte]{
