@@ -71,6 +71,7 @@ func (s scrubbedFSM) apply(logs []*raft.Log, out []any) error {
 		return nil
 	}
 	if isDamage(err) && g.started.Load() && len(g.otherVoters()) > 0 {
+		g.scrub.applyFailed.Store(true)
 		g.quarantineUnreadable("it cannot read its rows: " + err.Error())
 	} else {
 		g.fsm.halt(err)

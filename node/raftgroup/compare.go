@@ -224,7 +224,7 @@ func (g *Group) sendVerdict(ctx context.Context, m Member, v verdict) error {
 
 // accept stores the outcome of a comparison, and quarantines the replica if it says so.
 func (g *Group) accept(v *verdict) error {
-	if v.replace != "" {
+	if v.replace != "" && g.scrub.replacedIndex.Load() < v.Index { // or the compared rows are gone already
 		var sources []placement.NodeID
 		for _, r := range v.Replicas {
 			if r.Finding == Equal {

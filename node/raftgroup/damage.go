@@ -9,6 +9,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"github.com/cairn-storage/cairn/node/rpc"
 	"github.com/cairn-storage/cairn/store"
 )
 
@@ -51,6 +52,34 @@ func (g *Group) hasStandIn() bool {
 		return len(g.successors()) > 0
 	}
 	return known
+}
+
+// resumeIfLast returns a replica to service with its damaged table, if no other is in service. Several
+// may meet damage before they hear of each other's. Checksums keep the damage out of any answer.
+func (g *Group) resumeIfLast() bool {
+	s := &g.scrub
+	s.mu.Lock()
+	outvoted := s.record.quarantine != ""
+	s.mu.Unlock()
+	if outvoted || s.applyFailed.Load() || slices.ContainsFunc(g.sources(), g.inService) {
+		return false
+	}
+	err := g.applyHeldBack(func(error) { s.applyFailed.Store(true) }, func() error {
+		g.log.Warn("no other replica is in service; this one continues with its damaged table")
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.unreadable = ""
+		s.quarantined.Store(s.whyLocked() != "")
+		return nil
+	})
+	return err == nil
+}
+
+// inService asks a member whether it is not quarantined.
+func (g *Group) inService(m Member) bool {
+	var reply hashReply
+	err := g.callMember(g.ctx, g.h.opts.HeartbeatTimeout, m, rpc.RaftHash, &hashRequest{}, &reply, nil)
+	return err == nil && reply.state != hashQuarantined
 }
 
 // isDamage reports whether an error says that the rows are not what was written.

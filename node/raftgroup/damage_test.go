@@ -40,6 +40,21 @@ func TestLastReplicaStaysInServiceDespiteDamage(t *testing.T) {
 	})
 }
 
+func TestOneReplicaResumesIfAllMeetDamageAtOnce(t *testing.T) {
+	withCompared(t, 3, func(t *testing.T, c *cluster, _ *Session) {
+		for _, n := range c.nodes {
+			n.g.scrub.quarantined.Store(true)
+		}
+		for _, n := range c.nodes {
+			n.g.resumeQuarantine()
+		}
+		for _, n := range c.nodes {
+			eventually(t, "the replica in service", func() bool { return n.g.ScrubStats().Quarantine == "" })
+		}
+		require.EqualValues(t, 3, c.read("a"))
+	})
+}
+
 func TestLeaderWithACorruptRowGivesWayAndIsCompared(t *testing.T) {
 	withCompared(t, 3, func(t *testing.T, c *cluster, _ *Session) {
 		odd := c.leader()

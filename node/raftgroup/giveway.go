@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/cairn-storage/cairn/internal/parallel"
+	"github.com/cairn-storage/cairn/node/fabric"
 	"github.com/cairn-storage/cairn/node/rpc"
 )
 
@@ -84,7 +85,11 @@ func serveFitness(_ context.Context, g *Group, _ raft.ServerID, _ *noFields) (co
 func (g *Group) fitVoters() (fit []Member, majority bool) {
 	voters := slices.DeleteFunc(g.Members(), func(m Member) bool { return !m.Voter })
 	answers := parallel.Map(len(voters), voters, func(m Member) bool {
-		return m.Node != g.self.Node && g.callMember(g.ctx, g.h.opts.HeartbeatTimeout, m, rpc.RaftFitness, noFields{}, noFields{}, nil) == nil
+		if m.Node == g.self.Node {
+			return false
+		}
+		err := g.callMember(g.ctx, g.h.opts.HeartbeatTimeout, m, rpc.RaftFitness, noFields{}, noFields{}, nil)
+		return err == nil || fabric.NotServed(err) // release 0.3.0 cannot say
 	})
 	for i, m := range voters {
 		if answers[i] {

@@ -82,6 +82,7 @@ func Open(o Options) (*Host, error) {
 
 // openDisk opens everything that lies in the directory.
 func (h *Host) openDisk() (err error) {
+	h.space = newSpace(h.opts) // on a full disk this frees the reserve, which Pebble needs to open
 	if h.db, err = openDB(h.opts.Dir, h.dbOptions()); err != nil {
 		return err
 	}
@@ -96,7 +97,7 @@ func (h *Host) openDisk() (err error) {
 	o := h.dbOptions()
 	o.EnsureDefaults()
 	h.tableOpts = o.MakeWriterOptions(0, h.db.TableFormat())
-	h.space = newSpace(h.opts)
+	h.space.check()
 	if h.rlog, err = h.openLog(); err != nil {
 		return openError(h.opts.Dir, err)
 	}

@@ -69,6 +69,9 @@ func (h *Host) tryReplacements() (ok bool) {
 			continue
 		}
 		in, err := g.fetchRows()
+		if err != nil && g.resumeIfLast() {
+			continue
+		}
 		if err != nil {
 			failed(g, err)
 			continue
@@ -76,7 +79,7 @@ func (h *Host) tryReplacements() (ok bool) {
 		defer in.abort() // tables that were ingested are gone already
 		ready = append(ready, replacement{g, in})
 	}
-	suspect := false
+	swapped := len(ready) > 0
 	for len(ready) > 0 {
 		n, err := h.swapRows(ready)
 		for _, r := range ready[:n] {
@@ -86,11 +89,10 @@ func (h *Host) tryReplacements() (ok bool) {
 				failed(r.g, err)
 			}
 		}
-		suspect = suspect || err == nil || pebble.IsCorruptionError(err)
 		ready = ready[n:]
 	}
 	// That verifies the new rows, and finds other groups that share a damaged table.
-	if suspect {
+	if swapped {
 		h.requestComparisons()
 	}
 	return ok
@@ -205,6 +207,7 @@ func (h *Host) swapRows(ready []replacement) (n int, err error) {
 	}
 	for _, r := range ready[:n] {
 		r.g.scrub.replacedTables.Store(newest)
+		r.g.scrub.replacedIndex.Store(r.in.pos.index)
 		if err := r.g.fsm.load(); err != nil {
 			r.g.fsm.halt(err)
 		}
@@ -242,14 +245,29 @@ func (h *Host) flushForSwap() error {
 
 // catchUp applies the entries that were held back during the quarantine, and ends it.
 func (g *Group) catchUp() error {
+	return g.applyHeldBack(g.fsm.halt, func() error {
+		g.log.Info("the rows of the damaged replica were replaced", "index", g.fsm.pos.Load().index)
+		why := g.ScrubStats().Quarantine
+		g.scrub.applyFailed.Store(false)
+		return g.updateScrub(func(r *scrubRecord) {
+			r.replaced, r.replacedAt, r.replacedWhy = r.replaced+1, store.TimeOf(g.h.opts.Clock()), why
+			r.quarantine, r.sources = "", nil
+		})
+	})
+}
+
+// applyHeldBack applies the entries that were held back, and calls end before Raft hands over the next.
+// If an entry cannot be applied, it calls failed instead.
+func (g *Group) applyHeldBack(failed func(error), end func() error) error {
 	for {
-		if done, err := g.catchUpStep(); done || err != nil {
+		done, err := g.applyHeldBatch(failed, end)
+		if done || err != nil {
 			return err
 		}
 	}
 }
 
-func (g *Group) catchUpStep() (done bool, err error) {
+func (g *Group) applyHeldBatch(failed func(error), end func() error) (done bool, err error) {
 	g.scrub.applying.Lock()
 	defer g.scrub.applying.Unlock()
 	if err := cmp.Or(g.fsm.haltError(), g.ctx.Err()); err != nil {
@@ -266,14 +284,12 @@ func (g *Group) catchUpStep() (done bool, err error) {
 			logs = append(logs, l)
 		}
 	}
-	g.fsm.ApplyBatch(logs)
-	if err := g.fsm.haltError(); err != nil || next <= g.scrub.delivered.Load() {
+	if err := g.fsm.applyBatch(logs, make([]any, len(logs))); err != nil {
+		failed(err)
 		return false, err
 	}
-	g.log.Info("the rows of the damaged replica were replaced", "index", g.fsm.pos.Load().index)
-	why := g.ScrubStats().Quarantine
-	return true, g.updateScrub(func(r *scrubRecord) {
-		r.replaced, r.replacedAt, r.replacedWhy = r.replaced+1, store.TimeOf(g.h.opts.Clock()), why
-		r.quarantine, r.sources = "", nil
-	})
+	if next <= g.scrub.delivered.Load() {
+		return false, nil
+	}
+	return true, end()
 }

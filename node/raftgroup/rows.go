@@ -103,6 +103,9 @@ func (i *Iterator) move(adjacent bool) bool {
 // jump lets Pebble step up to each gap, and seeks past it.
 func (i *Iterator) jump(adjacent bool) bool {
 	for at := i.origin; ; {
+		if i.ahead != nil && bytes.Compare(i.ahead.hi, at) <= 0 { // Pebble may step past a limit
+			i.ahead = i.gaps.after(at)
+		}
 		var limit []byte
 		if i.ahead != nil && bytes.Compare(i.ahead.lo, i.upper) < 0 {
 			limit = i.ahead.lo

@@ -36,6 +36,8 @@ type groupScrub struct {
 	quarantined atomic.Bool
 	readers     atomic.Int64 // open snapshots of the rows; see pinRows
 
+	applyFailed    atomic.Bool   // on these rows, so only others can follow the log
+	replacedIndex  atomic.Uint64 // of the rows that last replaced its own
 	replacedTables atomic.Uint64 // no table up to this number has any of the rows now
 
 	hashing   atomic.Bool // it reads its rows for a comparison
