@@ -17,6 +17,7 @@ import (
 func (p *diskPath) noteDevice() {
 	at, _ := readDisk(p.Path, func() (diskfs.Location, error) { return diskfs.Locate(p.Path) }) // a disk in memory has none
 	hardware := at.Hardware()
+	p.filesystem = filesystemAt(p.Path)
 	p.device = &pb.DeviceReport{Uuid: slices.Clone(p.found.UUID[:]), Device: hardware.Device, Serial: hardware.Serial}
 }
 

@@ -68,7 +68,8 @@ type diskPath struct {
 	touched <-chan struct{} // of a write that was given up; see checkResponds
 	opening *opening        // that was not waited for
 
-	device *pb.DeviceReport // of the last disk that was found; it is replaced, never changed
+	device     *pb.DeviceReport // of the last disk that was found; it is replaced, never changed
+	filesystem uint64           // that it was on; see filesystemAt
 
 	journalWaits bool // the open disk got errHistoryUnknown
 }

@@ -96,11 +96,8 @@ func (s *diskSet) faultOf(id placement.DiskID) *pb.DiskBeat {
 // is of none, because it cannot be fenced.
 func (n *Node) mayReleaseFailed(ctx context.Context, id placement.DiskID, d *disk.Disk) (bool, error) {
 	dead, _ := readDisk(n.disks.data.Path(d), func() (bool, error) { return d.Dead(), nil }) // one that hangs may return
-	if dead {
-		return true, nil
-	}
 	rebuilding, err := n.root.Rebuilding(id)
-	if rebuilding || err != nil {
+	if rebuilding && !dead || err != nil {
 		return false, err
 	}
 	facts := health.Collect(ctx, n.fabric, n.root)

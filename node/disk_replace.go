@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -90,6 +91,12 @@ func (s *diskSet) checkEmpty(op string, p *diskPath) error {
 	if p.open != nil {
 		e.Err = fmt.Errorf("it holds disk %d, which is in use", p.open.Identity().Disk)
 		e.Hint = "a disk is released once it is drained, or has failed and is marked out; then unmount it and mount the new one; `cairn status` says what it waits for"
+		return e
+	}
+	system := []uint64{filesystemAt("/"), filesystemAt(s.cfg.Dir), filesystemAt(filepath.Dir(p.Path))}
+	if p.filesystem != 0 && !slices.Contains(system, p.filesystem) && slices.Contains(system, filesystemAt(p.Path)) {
+		e.Kind, e.Err = store.KindPrecondition, errors.New("its former disk had a filesystem of its own, and none is mounted there now")
+		e.Hint = "mount the new disk first; to use the directory itself, restart the node and try again"
 		return e
 	}
 	names, err := s.opts.Volume(p.Path).Contents()

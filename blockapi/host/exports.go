@@ -77,7 +77,7 @@ func (e exports) find(ctx context.Context, peer nbd.Peer, name string) (*found, 
 	if err != nil {
 		return nil, err
 	}
-	f := &found{volume: id, host: host, info: nbd.Info{Name: name, MultiConn: true, FastZero: true}}
+	f := &found{volume: id, host: host, info: nbd.Info{Name: name, Volume: id.String(), MultiConn: true, FastZero: true}}
 	if snap, ok := strings.CutPrefix(x.Snapshot, "@"); ok {
 		if err := e.snapshot(ctx, f, snap); err != nil {
 			return nil, err

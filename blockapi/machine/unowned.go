@@ -49,7 +49,13 @@ func (x *askUnowned) read(v view) (wirer, error) {
 // Unowned returns what it takes to read a volume without claiming it.
 func (c *Client) Unowned(ctx context.Context, family store.NS, b Branch) (*Unowned, error) {
 	var u Unowned
-	return &u, c.ask(ctx, family, queryUnowned, &askUnowned{b}, &u)
+	err := c.ask(ctx, family, queryUnowned, &askUnowned{b}, &u)
+	if !store.Is(err, store.KindUnknownFormat) {
+		return &u, err
+	}
+	t, err := c.Volume(ctx, family, b) // the replica runs release 0.3.0
+	t.Volume.Lease = 0
+	return &Unowned{Takeover: *t, End: max(t.Volume.Sealed, t.Volume.Flushed)}, err
 }
 
 // UnownedPageMap is [Client.PageMap] without the undecided commands. With the journal that
@@ -57,7 +63,11 @@ func (c *Client) Unowned(ctx context.Context, family store.NS, b Branch) (*Unown
 // method still has the same result.
 func (c *Client) UnownedPageMap(ctx context.Context, family store.NS, t Target, from uint32, n int) (*PageMap, error) {
 	var p PageMap
-	return &p, c.ask(ctx, family, queryUnownedMap, &askMap{t, from, uint32(n)}, &p)
+	err := c.ask(ctx, family, queryUnownedMap, &askMap{t, from, uint32(n)}, &p)
+	if store.Is(err, store.KindUnknownFormat) { // the replica runs release 0.3.0
+		return c.PageMap(ctx, family, t, from, n)
+	}
+	return &p, err
 }
 
 // Settings returns a volume's row for a caller that needs neither its owner, its journal nor its

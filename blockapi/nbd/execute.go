@@ -15,7 +15,7 @@ const leastHole = 4 << 10
 // execute carries a request out and makes its reply ready to be sent.
 func (s *session) execute(r *request) {
 	reads := r.cmd == cmdRead || r.cmd == cmdBlockStatus || r.cmd == cmdCache
-	wait := s.srv.cfg.Tally.Await(served.Subject{Kind: store.KindBlock, Name: s.info.Name, Write: !reads})
+	wait := s.srv.cfg.Tally.Await(served.Subject{Kind: store.KindBlock, Name: s.info.Volume, Write: !reads})
 	err := s.measure(r)
 	wait.End(exportError(err))
 	switch {

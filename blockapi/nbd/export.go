@@ -117,6 +117,8 @@ type Info struct {
 	// for. At most 4096 bytes of UTF-8, as is Description.
 	Name        string
 	Description string
+	// Volume is the ID under which failed requests are counted; it may be empty.
+	Volume string
 	// Size in bytes.
 	Size int64
 	// MinBlock is the alignment that requests must have: a power of two, at

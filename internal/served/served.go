@@ -127,9 +127,10 @@ func (t *Tally) Failures() uint64 {
 
 // Request is one request of a client. Its methods do nothing on nil.
 type Request struct {
-	tally   *Tally
-	subject atomic.Pointer[Subject]
-	fault   atomic.Pointer[store.ErrKind] // the engine's last failure
+	tally    *Tally
+	subject  atomic.Pointer[Subject]
+	fault    atomic.Pointer[store.ErrKind] // the engine's last failure
+	answered atomic.Bool                   // the engine has completed a step
 }
 
 type requestKey struct{}
@@ -166,7 +167,7 @@ func (r *Request) End(err error) {
 	}
 	fault := r.fault.Load()
 	switch {
-	case err == nil:
+	case err == nil, fault == nil && r.answered.Load():
 		r.tally.succeed(*r.subject.Load())
 	case fault != nil:
 		r.tally.fail(*r.subject.Load(), *fault)
@@ -177,6 +178,12 @@ func (t *Tally) succeed(of Subject) {
 	t.update(of, func(s *state, now time.Time) {
 		s.unbroken = time.Time{}
 		t.succeeded = now
+		unnamed := Subject{Kind: of.Kind, Write: of.Write} // the request has got that far too
+		earlier, failing := t.subjects[unnamed]
+		if failing {
+			earlier.unbroken = time.Time{}
+			t.subjects[unnamed] = earlier
+		}
 	})
 }
 

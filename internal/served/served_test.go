@@ -64,6 +64,21 @@ func TestFailuresAreRememberedBesideSuccessesAndThenForgotten(t *testing.T) {
 	})
 }
 
+func TestAnyAnswerEndsASeriesOfFailures(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tally := NewTally()
+		failBoth := func() {
+			serve(tally, 0, context.DeadlineExceeded)
+			tally.Await(Subject{Kind: store.KindObject}).End(context.DeadlineExceeded)
+		}
+		failBoth()
+		serve(tally, HungAfter, &store.Error{Kind: store.KindNotFound})
+		failBoth()
+		require.Len(t, troublesOf(tally), 2)
+		require.Zero(t, troublesOf(tally)[0].Unbroken)
+	})
+}
+
 func TestRequestsHangOnlyWithoutProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tally := NewTally()

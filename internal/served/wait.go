@@ -55,6 +55,7 @@ func (w Wait) End(err error) {
 	case w.request != nil && failed:
 		w.request.Blame(kind)
 	case w.request != nil:
+		w.request.answered.Store(true)
 	case failed:
 		w.tally.fail(w.subject, kind)
 	case err == nil:

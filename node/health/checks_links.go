@@ -14,6 +14,19 @@ const (
 	linkLosing = "link-loses-large-packets"
 )
 
+// needsRelay reports whether a node is the later of the two ends of a faulty link. Promises count on one
+// end only, because the loss of the node in between would part them.
+func (f *Facts) needsRelay(node uint32) bool {
+	for _, n := range f.Nodes {
+		for _, l := range f.ReportOf(n.Id).GetLinks() {
+			if l.Via != 0 && max(n.Id, l.Peer) == node {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 func okLinks(*view) string { return "no node has to go around a link" }
 
 // findLinks reports each pair of nodes once, whichever of the two has noticed.
@@ -35,12 +48,15 @@ func (v *view) faultyLink(ends []string, l *pb.LinkReport) Condition {
 	between := fmt.Sprintf("the link between %s and %s", ends[0], ends[1])
 	c := Condition{
 		Name: linkDown, Severity: Warning, Affected: ends, Since: timeOf(v.Now.Add(-time.Duration(l.ForMs) * time.Millisecond)),
-		What: between + " is down", detail: "it counts as down",
+		What: between + " is down",
 		Next: "check the cables, routes and firewalls between the two hosts, in both directions",
 	}
 	if l.SmallPass {
 		c.Name, c.What = linkLosing, between+" loses large packets"
-		c.Next = "give both hosts, and every switch and tunnel between them, the same MTU; test it with `ping -M do -s SIZE`"
+		c.Next = "test it with `ping -M do -s SIZE`; if small packets never get lost, give both hosts and all between them the same MTU, and otherwise check the cables"
+	}
+	if l.Closed {
+		c.detail = "it counts as down"
 	}
 	if l.Via != 0 {
 		c.detail = "their calls go through " + v.nodeName(l.Via)

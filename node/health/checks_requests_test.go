@@ -50,6 +50,8 @@ func TestFaultyLinkIsNamedOnce(t *testing.T) {
 	require.Len(t, s.Problems, 1)
 	require.Equal(t, "the link between a1 and b1 is down: their calls go through c1", s.Problems[0].What)
 	require.Contains(t, s.Headline, "The link between a1 and b1 is down. Reads and writes continue.")
+	require.NotContains(t, s.Headline, "survives")
+	require.False(t, without(t, f, 3).Writable(), "the node in between must not stop")
 
 	f.Reports[1].Links[0].SmallPass = true
 	require.Contains(t, conditionNamed(t, Compute(f), linkLosing).Next, "MTU")

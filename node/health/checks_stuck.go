@@ -3,6 +3,7 @@ package health
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,6 +19,10 @@ const maxStuck = 4
 
 // awaitedWork are the kinds of work that clients wait for.
 var awaitedWork = []string{store.WorkNodeStart, store.WorkVolumeOpen, store.WorkVolumeFlush, store.WorkVolumeJournal}
+
+// plainResource matches the resources that have no name, or one that the admin API hides from a reader who
+// is denied it. All others are quoted with the error.
+var plainResource = regexp.MustCompile(`^((bucket|filesystem|volume) [\w.-]+|group root|(placement group|group meta|disk|node) \d+( to disk \d+)?)$`)
 
 // StuckWork describes a node's stuck work, given oldest first, for its report.
 func StuckWork(all []retry.Stuck) (reports []*pb.StuckWork) {
@@ -87,18 +92,21 @@ func findStuckWork(v *view) (out []Condition) {
 }
 
 func (v *view) stuckCondition(item stuckItem) Condition {
-	subject := item.Kind
-	affected := item.nodes
-	if item.Resource != "" {
+	subject, affected, cause := item.Kind, item.nodes, v.plainError(item.Error)
+	switch {
+	case item.Resource == "":
+	case plainResource.MatchString(item.Resource):
 		subject += " of " + item.Resource
 		affected = append([]string{item.Resource}, affected...)
+	default:
+		cause = item.Resource + ": " + cause
 	}
 	since := timeOf(v.Now.Add(-time.Duration(item.ForMs) * time.Millisecond))
 	return Condition{
 		Name: "work-stuck", Severity: Warning, Since: since, Affected: affected, Later: !slices.Contains(awaitedWork, item.Kind),
 		What: fmt.Sprintf("%s on %s has made no progress%s", subject, list(item.nodes), ago(v.Now, since)),
 		// The error is quoted, because it may have the words of another store, and names that the reader is denied.
-		detail: strconv.Quote(v.plainError(item.Error)),
+		detail: strconv.Quote(cause),
 		Next:   "remove the cause that the error names, and the work continues by itself; the log of " + item.nodes[0] + " has the earlier errors",
 	}
 }

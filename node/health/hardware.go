@@ -58,14 +58,14 @@ func whereabouts(d Disk) string {
 func releasedFault(n Node, d Disk) Condition {
 	c := Condition{
 		Name: "disk-failed", Severity: Critical, Since: d.Since, Affected: []string{diskName(n, d)},
-		What: fmt.Sprintf("%s has failed, and is released: %s", diskName(n, d), d.Reason),
+		What: diskName(n, d) + " has failed, and is released", detail: d.Reason,
 		Next: fmt.Sprintf("unmount %s, mount an empty disk there and run `cairn disk replace %s %s`; if the device works, `cairn disk reopen %[2]s %[3]s` uses it again",
 			whereabouts(d), n.Name, cmp.Or(d.Path, "PATH")),
 	}
 	if d.Health == hungWord {
 		c.Name = "disk-hung"
 		c.Severity = Warning
-		c.What = fmt.Sprintf("%s completes no writes, and is released: %s", diskName(n, d), d.Reason)
+		c.What = diskName(n, d) + " completes no writes, and is released"
 	}
 	return c
 }

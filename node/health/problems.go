@@ -17,7 +17,7 @@ var (
 	outages     = []string{"zone-down", "node-down", "node-suspect", "node-unknown", "node-unreachable"}
 	diskFaults  = []string{"disk-failed", "disk-hung", "disk-missing"}
 	dataFaults  = []string{"zone-down", "disk-failed", "disk-hung", "disk-missing", "node-down", "node-unknown", "disk-out", "node-suspect", "node-unreachable"}
-	voterFaults = []string{"metadata-disk-hung", "metadata-disk-full", "replica-halted", "replica-muted", "replica-damaged", "replica-behind"}
+	voterFaults = []string{"metadata-disk-hung", "metadata-disk-full", "replica-halted", "replica-muted", "replica-damaged", "replica-behind", linkDown, linkLosing}
 
 	groupEffects = []string{"group-reduced", "no-quorum", "no-root-quorum", "root-silent", "no-leader", "debts-unknown"}
 	dataEffects  = []string{

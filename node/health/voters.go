@@ -217,6 +217,8 @@ func (f *Facts) fitnessOf(node uint32, rep, leader *pb.ReplicaReport) (fitness, 
 		return votes, fmt.Sprintf("it is more than %d entries behind", maxLag)
 	case rep.Leaderless && leader != nil:
 		return votes, "it does not hear the leader"
+	case f.needsRelay(node):
+		return votes, "it reaches another node only through a third"
 	case report.MetaFull:
 		return holdsData, "its disk is full"
 	}
