@@ -123,6 +123,8 @@ func loseAndRecover(t *testing.T, lost []string) {
 	files.stopped.Store(true)
 	blocks.requireClean(t)
 
+	// A leader that crashes at once forgets that its last entries are committed, and the lost half may lack them.
+	time.Sleep(time.Until(died.Add(2 * time.Second)))
 	survivors[2].Kill()
 	require.NoError(t, survivors[2].Start())
 	require.NoError(t, survivors[2].WaitReady(t.Context()))
