@@ -64,11 +64,8 @@ func findDisks(v *view) (out []Condition) {
 			c.Next = "replace it when `cairn plan status` reports that it is safe to switch off"
 		case v.drained(n, d):
 			return
-		case d.Released:
+		case d.Released && d.Health != "unknown": // otherwise its drain was canceled, and it is missing
 			out = slices.DeleteFunc(out, func(told Condition) bool { return slices.Equal(told.Affected, c.Affected) })
-			if d.Health == "unknown" { // its drain was canceled a moment ago
-				return
-			}
 			c = releasedFault(n, d)
 		case d.Health == data.Failed.String():
 			c.Name, c.Severity = "disk-failed", Critical

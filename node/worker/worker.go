@@ -197,7 +197,7 @@ func (w *Worker) onHold() bool {
 // The kinds of work on a group.
 const (
 	backlogWork  = "repair-backlog"
-	deletionWork = "deletion"
+	deletionWork = "blob-deletion"
 )
 
 func (w *Worker) trackGroup(kind string, id raftgroup.GroupID) retry.Task {
