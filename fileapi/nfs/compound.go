@@ -118,7 +118,7 @@ func (c *compound) next(ctx context.Context) (nfserr.Status, error) {
 // subject returns what an operation counts as.
 func (c *compound) subject(number nfsv4.NfsOpnum4) served.Subject {
 	of := served.Subject{Kind: store.KindFile, Write: int(number) < len(operations) && operations[number].needs == writing}
-	if c.current != nil && c.current.export != nil {
+	if c.current != nil && c.current.export != nil && c.current.export.Mount != nil { // a revoked export has none
 		of.Name = c.current.export.Mount.Filesystem
 	}
 	return of
