@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/cairn-storage/cairn/internal/retry"
 	"github.com/cairn-storage/cairn/node/raftgroup"
 	"github.com/cairn-storage/cairn/placement"
 	"github.com/cairn-storage/cairn/store"
@@ -11,7 +12,7 @@ import (
 
 // DiskPassWith runs the first disk pass of another worker, which has a changed configuration.
 func (w *Worker) DiskPassWith(ctx context.Context, change func(*Config)) (complete bool) {
-	other := &Worker{cfg: w.cfg, sweeps: map[share]*sweep{}, scans: map[placement.PGID]time.Time{}, unread: map[placement.PGID]unreferenced{}}
+	other := &Worker{passes: retry.TrackEach(nil, "garbage-collection"), cfg: w.cfg, sweeps: map[share]*sweep{}, scans: map[placement.PGID]time.Time{}, unread: map[placement.PGID]unreferenced{}}
 	change(&other.cfg)
 	return other.diskPass(ctx)
 }
@@ -23,7 +24,7 @@ func (w *Worker) DeleteFoundIn(ctx context.Context, era uint32, blob store.BlobI
 	if err != nil {
 		return err
 	}
-	other := &Worker{cfg: w.cfg}
+	other := &Worker{passes: retry.TrackEach(nil, "garbage-collection"), cfg: w.cfg}
 	return other.deleteUnread(ctx, topo, view.PG(placement.PGID(blob.PG())), unreferenced{blobs: []store.BlobID{blob}, era: era})
 }
 
