@@ -303,7 +303,7 @@ func (l *volumeLoad) readDecided(d *workload.Disk, first, end int, check func(bl
 // undecided reports whether a block was being written when the quorum was lost.
 func (l *volumeLoad) undecided(block int) bool {
 	const markTime = 100 * time.Millisecond // until the journal replicas know of each other, on a busy host
-	if l.lostQuorum.IsZero() { // the writers may be running
+	if l.lostQuorum.IsZero() {              // the writers may be running
 		return false
 	}
 	at, written := l.writers[blockOwner(block)].answered[block]
