@@ -15,8 +15,9 @@ import (
 const (
 	// markDelay is how long a mark waits for the next write.
 	markDelay = 2 * time.Millisecond
-	// busyMarkDelay is the same while a write is in flight, after which the next one is likely to come.
-	busyMarkDelay = 50 * time.Millisecond
+	// busyMarkDelay is the same while a write is in flight. It is far more than a round trip, or each
+	// mark would delay a write, and so cause the next.
+	busyMarkDelay = time.Second
 )
 
 // marker sends the marks that no write has taken along.
@@ -29,12 +30,14 @@ func (v *Volume) marker() {
 		}
 		spread := v.log.Spread()
 		for waited := time.Duration(0); v.lacksMark(spread); waited += markDelay {
-			if waited >= busyMarkDelay || waited > 0 && v.log.Acked() == v.log.Last() {
-				v.sendMark()
-				break
-			}
+			acked := v.log.Acked()
 			if retry.Sleep(v.ctx, markDelay) != nil {
 				return
+			}
+			idle := v.log.Last() == acked // for all of the pause
+			if idle || waited >= busyMarkDelay {
+				v.sendMark()
+				break
 			}
 		}
 		// A busy volume wakes the marker for every write.
