@@ -67,7 +67,7 @@ func (r *Router) Handle(m fabric.Method, h fabric.Handler) {
 
 // Call implements [fabric.Fabric].
 func (r *Router) Call(ctx context.Context, to placement.NodeID, m fabric.Method, req *fabric.Message) (reply *fabric.Message, err error) {
-	if to == r.Self() {
+	if to == r.Self() || to == 0 { // 0 is no node, and must not count as a peer
 		return r.Fabric.Call(ctx, to, m, req)
 	}
 	l := r.link(to)
